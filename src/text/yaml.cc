@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "base/text.h"
 #include "text/evaluation_budget.h"
 #include "text/saved_text.h"
@@ -103,10 +104,12 @@ class YamlTreeBuilder {
   Result<> add_alias(const std::string& anchor, size_t line);
   Result<> place(Measured finished, const std::string& anchor);
   Result<> count_copy(const Measured& copied);
+  Result<> count_own(size_t bytes);
 
   std::vector<Open> open_;
   std::map<std::string, std::optional<Measured>> anchors_;  // Empty while the node is open.
   size_t copied_bytes_ = 0;
+  size_t tree_bytes_ = 0;
   YamlNode root_;
 };
 
@@ -154,6 +157,14 @@ Result<> YamlTreeBuilder::count_copy(const Measured& copied) {
   return charge_yaml(copied.bytes);
 }
 
+// Two bytes of text can be a node, and not every reader has a budget.
+Result<> YamlTreeBuilder::count_own(size_t bytes) {
+  constexpr size_t tree_bytes_min = 64 << 20;
+  const size_t bytes_max = std::max(bytes_of_share({.bytes_max = 1 << 30}), tree_bytes_min);
+  if ((tree_bytes_ += bytes) <= bytes_max) return {};
+  return yaml_error(fmt::format("the document takes more than {} MiB", bytes_max >> 20));
+}
+
 Result<> YamlTreeBuilder::add_alias(const std::string& anchor, size_t line) {
   const auto found = anchors_.find(anchor);
   // The name may be a password that lacks its quotation marks, so the message leaves it out.
@@ -180,6 +191,10 @@ Result<> YamlTreeBuilder::place(Measured finished, const std::string& anchor) {
     return {};
   }
   Open& outer = open_.back();
+  // A key stands for its whole member.
+  const bool is_key = outer.collection.node.is_map() && !outer.has_key;
+  const bool has_own_node = outer.collection.node.is_list() || (is_key && !node.is_scalar());
+  TRY(count_own((is_key ? sizeof(YamlMember) : 0) + (has_own_node ? sizeof(YamlNode) : 0)));
   outer.collection.bytes += finished.bytes;
   outer.collection.height = std::max(outer.collection.height, finished.height + 1);
   YamlNode& collection = outer.collection.node;
@@ -236,10 +251,10 @@ std::string with_changed_characters(std::string_view text, Change change) {
   return changed;
 }
 
-bool has_character_to_disguise(std::string_view text) {
-  while (!text.empty())
-    if (needs_disguise(next_code_point(text))) return true;
-  return false;
+size_t count_characters_to_disguise(std::string_view text) {
+  size_t count = 0;
+  while (!text.empty()) count += needs_disguise(next_code_point(text)) ? 1 : 0;
+  return count;
 }
 
 void remove_disguises(YamlNode& node) {
@@ -325,7 +340,11 @@ Result<YamlNode> parse_yaml_strictly(std::string_view text) {
 
 Result<YamlNode> parse_yaml(std::string_view bytes) {
   std::string text = decode_saved_text(bytes).text;
-  const bool is_disguised = has_character_to_disguise(text);
+  // A disguise takes four bytes, in each of several copies.
+  constexpr size_t disguised_max = 1'000'000;
+  const size_t disguised = count_characters_to_disguise(text);
+  if (disguised > disguised_max) return yaml_error("it has over a million control characters");
+  const bool is_disguised = disguised > 0;
   if (is_disguised) {
     text = with_changed_characters(
         text, [](char32_t c) { return needs_disguise(c) ? c + disguise_plane : c; });

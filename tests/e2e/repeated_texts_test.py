@@ -280,6 +280,56 @@ class RepeatedTexts(Story):
                       self.alloy.reload(f'otelcol.receiver.filelog "f" {{\ninclude = ["{self.folder}/none"]\n{operators}\noutput {{ }}\n}}')[1])
         self.assertIn("more than 5000 stages", self.alloy.reload('loki.process "p" {\nforward_to = []\n' + "stage.cri { }\n" * 40_000 + "}")[1])
 
+    def test_texts_with_very_many_mistakes(self):
+        self.start("")
+        repeated = 'declare "m" {\nloki.relabel "a" { forward_to = [%s] }\n}\n' % ("a.b," * 1000)
+        for text, more in (("\0" * MIB, r"\d{7}"), (repeated + "".join(f'm "a{i}" {{ }}\n' for i in range(500)), "499999")):
+            self.assertRegex(self.alloy.reload(text)[1], f"and {more} more diagnostics")
+        self.assert_peak_below(LIMIT)
+
+    def test_yaml_files_that_are_much_larger_as_a_tree(self):
+        (self.folder / "keys.yml").write_text("{" + "?," * 4 * MIB + "}")
+        (self.folder / "zeros.yml").write_text("\0" * 20 * MIB)
+        self.start(f'discovery.file "f" {{ files = ["{self.folder}/*.yml"] }}\n')
+        eventually(lambda: all(text in self.alloy.log() for text in ("takes more than 128 MiB", "a million control characters")))
+        self.assert_peak_below(3 * LIMIT)
+
+    def test_buffers_with_a_wrong_unit(self):
+        receiving, forwarding = free_port(), free_port()
+        self.start(f"""
+            otelcol.receiver.jaeger "j" {{
+              protocols {{
+                thrift_compact {{
+                  endpoint = "127.0.0.1:{free_port()}"
+                  max_packet_size = "65TiB"
+                }}
+              }}
+              output {{ traces = {NOP} }}
+            }}
+            otelcol.receiver.otlp "first" {{
+              http {{ endpoint = "127.0.0.1:{receiving}" }}
+              output {{ logs = [otelcol.exporter.otlp.e.input] }}
+            }}
+            otelcol.exporter.otlp "e" {{
+              client {{
+                endpoint = "127.0.0.1:{forwarding}"
+                read_buffer_size = "512TiB"
+                tls {{ insecure = true }}
+              }}
+            }}
+            otelcol.receiver.otlp "second" {{
+              grpc {{
+                endpoint = "127.0.0.1:{forwarding}"
+                read_buffer_size = "512TiB"
+              }}
+              output {{ logs = {NOP} }}
+            }}
+            """)
+        eventually(lambda: is_listening("http", receiving))
+        self.assertEqual(post(receiving, "/v1/logs", request(field(2, field(5, field(1, b"a"))))), 200)
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_sent_log_records_total") == 1)
+        self.assertEqual(self.alloy.stop(), 0)
+
     def test_a_stop_ends_a_search_for_millions_of_names(self):
         self.start('local.file_match "m" {\npath_targets = [for i in range(50000) : {__path__ = "%s/none/%s" + to_string(i)}]\n}\n'
                    % (self.folder, "{a,b}" * 12))

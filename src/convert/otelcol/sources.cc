@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/memory/memory_share.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/guards/missing_guards.h"
@@ -193,7 +194,11 @@ class References {
   static constexpr size_t depth_max = 10;
   static constexpr size_t count_max = 10'000;
   static constexpr size_t bytes_max = 64 << 20;
-  static constexpr size_t tree_bytes_max = 256 << 20;
+  // The translation makes several copies of the tree.
+  static size_t tree_bytes_max() {
+    constexpr size_t tree_bytes_min = 32 << 20;
+    return std::max(bytes_of_share({.parts = 4, .bytes_max = 256 << 20}), tree_bytes_min);
+  }
 
   void report(const Result<>& result, size_t line) {
     if (!result) diagnostics_.add(Severity::critical, result.error().message(), line);
@@ -215,8 +220,10 @@ class References {
     const std::string reference = replacements_.back().reference;
     auto parsed = read_source_file(text);
     if (parsed) tree_bytes_ += bytes_of_tree(*parsed);
-    has_too_many_ = tree_bytes_ > tree_bytes_max;
-    if (has_too_many_) return fail("the lists and maps of all references take more than 256 MiB");
+    has_too_many_ = tree_bytes_ > tree_bytes_max();
+    if (has_too_many_)
+      return fail(fmt::format("the lists and maps of all references take more than {} MiB",
+                              tree_bytes_max() >> 20));
     if (parsed && (parsed->is_map() || trim(text).empty()) && path_bytes_ <= key_path_bytes_max &&
         !reference.starts_with("${env:")) {
       ConfigText& added = texts_.emplace_back(reference, text, ConfigText::Origin::file, *parsed);

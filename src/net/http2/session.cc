@@ -13,6 +13,8 @@ namespace alloy::net::http2 {
 namespace {
 
 constexpr size_t read_bytes = 256 << 10;
+// No socket has more at a time, so a larger setting would only take memory.
+constexpr size_t read_bytes_max = 16 << 20;
 // After this many reads, other connections get their turn.
 constexpr int reads_max = 8;
 
@@ -168,7 +170,8 @@ bool Session::feed(std::string_view data) {
 }
 
 void Session::read() {
-  const size_t size = settings_.read_bytes == 0 ? read_bytes : settings_.read_bytes;
+  const size_t size =
+      settings_.read_bytes == 0 ? read_bytes : std::min(settings_.read_bytes, read_bytes_max);
   char* const buffer = read_buffer(size);
   for (int i = 0; is_open_ && i < reads_max; ++i) {
     const Transferred got = socket_->read(buffer, size);

@@ -300,7 +300,9 @@ class DatagramFeeder final : public SinkFeeder {
     Admission::Ticket ticket(admission_);
     OptionsPointer used = options();
     auto sink = used->make_sink(ticket);
-    const size_t size = used->datagram_bytes_max;
+    // No datagram is longer, whatever the settings allow.
+    constexpr size_t datagram_bytes_max = 16 << 20;
+    const size_t size = std::min(used->datagram_bytes_max, datagram_bytes_max);
     const auto buffer = std::make_unique_for_overwrite<char[]>(size);
     Ends ends{.peer = {}, .local = end_of(address())};
     while (true) {
