@@ -270,6 +270,9 @@ Task<bool> Controller::State::load_offers() {
     const auto open = each.second.node->open_offer();
     return !open || open->exports != each.second.exports;
   });
+  if (TextOffers tied = take_changes_of(with_modules, change.for_imports); !tied.empty())
+    may_text_pass |= co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(tied),
+                                                        OfferedModules::not_refused);
   if (!with_modules.empty())
     may_text_pass |= co_await load_or_keep.decide_texts(root, *parse(in_force), with_modules);
   metrics.set_successful(is_last_text_accepted && !has_refused_content());

@@ -313,6 +313,19 @@ class RefusedGenerationUnderKeep(RefusedGeneration):
     def test_a_token_stays_with_its_module(self):
         self.check_swaps(self.with_module, ["}", '}\nloki.echo "stray" {\n'])
 
+    def test_a_token_stays_with_the_text_of_its_module(self):
+        def contents(name, more=""):
+            files = self.with_module(name, more)
+            source = self.file("module") + 'import.string "m" { content = local.file.module.content }\n'
+            return files | {"config": source + files["config"].split("\n", 1)[1]}
+        self.start_from(**contents("0"))
+        self.publish(**contents("1", 'no.such "a" { }\n'))
+        eventually(lambda: "no.such" in self.alloy.component("local.file.token")["health"]["message"] or self.next_route() != ("0", "0"))
+        self.assertEqual(self.next_route(), ("0", "0"))
+        self.publish(**contents("1"))
+        eventually(lambda: self.next_route() == ("1", "1"))
+        self.assertEqual([each for each in list(self.arrivals) if each[0] != each[1]], [])
+
     def test_a_token_that_a_module_reads_stays_with_it(self):
         def contents(name, mistake):
             files = self.with_module(name, mistake + "\n" + self.file("token"))

@@ -99,6 +99,12 @@ class Tried(Story):
         said = self.assert_refused(f'import.http "m" {{\nurl = "http://127.0.0.1:{free_port()}/?token=" + "PRIVATE"\n}}\n', "token=xxxxx")
         self.assertNotIn("PRIVATE", said + "".join(http(self.alloy.url(f"/api/v1/{page}"))[1] for page in ("configuration", "overview")))
 
+    def test_a_new_component_whose_folder_cannot_be_made_refuses_the_reload(self):
+        self.start("")
+        for kind, more in (("loki.source.file", "targets = []"), ("loki.source.docker", 'host = "tcp://127.0.0.1:1"\ntargets = []')):
+            (self.alloy.storage / f"{kind}.new").write_text("")
+            self.assert_refused(f'{kind} "new" {{\n{more}\nforward_to = []\n}}\n', "not a directory")
+
     def test_a_plan_converts_the_file_as_the_reload_does(self):
         config = "scrape_configs:\n- job_name: a\n  scrape_interval: %s\n"
         self.start(config % "1m", "--config.format=prometheus")

@@ -291,11 +291,14 @@ Logger ComponentNode::make_logger() const {
 Options ComponentNode::make_options(Instance& instance) {
   const auto& options = environment_.options;
   const std::string path = join_path(module_id_, id());
+  std::string folder = fmt::format("{}{}{}", options.storage_path,
+                                   options.storage_path.ends_with('/') ? "" : "/", path);
+  if (const Preparation* const trial = environment_.preparation)
+    folder = trial->impossible_folder_of(path).value_or(folder);
   return {.id = id(),
           .label = std::string(label()),
           .module_path = module_id_,
-          .data_path = fmt::format("{}{}{}", options.storage_path,
-                                   options.storage_path.ends_with('/') ? "" : "/", path),
+          .data_path = std::move(folder),
           .logger = make_logger(),
           .metrics = instance.metrics,
           .executor = options.executor,

@@ -223,6 +223,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
                                                  next.stop.value_or(options.stop)),
       .ports = net::DryRunPorts::add_to(executor_->any()),
       .folder = std::make_unique<PreparationFolder>(make_folder_for_copies(options)),
+      .running_storage_path = options.storage_path,
       .has_new_lock = next.new_lock != nullptr,
       .offered_modules = next.offered_modules,
       .texts = std::move(next.texts),
@@ -283,11 +284,11 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
 
 // A failure that no new text reaches holds back none.
 Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent in_force,
-                                    TextOffers texts) {
+                                    TextOffers texts, OfferedModules modules) {
   const StopToken stop = environment_.options.stop;
   Next next{.content = std::move(in_force),
             .stop = stop,
-            .offered_modules = OfferedModules::none,
+            .offered_modules = modules,
             .texts = std::move(texts)};
   bool may_pass = false;
   for (const auto& [id, offer] : take_held(next.texts, [](const std::string&) { return true; })) {

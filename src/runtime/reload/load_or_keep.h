@@ -41,7 +41,8 @@ class LoadOrKeep {
   };
   Task<std::expected<void, Refusal>> load(std::shared_ptr<Module> root, Next next);
   // Accepts or refuses each offered text. Returns whether a refused one may succeed on a retry.
-  Task<bool> decide_texts(std::shared_ptr<Module> root, ModuleContent in_force, TextOffers texts);
+  Task<bool> decide_texts(std::shared_ptr<Module> root, ModuleContent in_force, TextOffers texts,
+                          OfferedModules modules = OfferedModules::none);
 
   using Prepared = std::expected<std::unique_ptr<Preparation>, ModuleFailure>;
   // Does the first half of load(): it tries the configuration without changing anything.

@@ -152,6 +152,10 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
   // While an evaluation in order waited for its module, no other could begin there.
   const OrderedTexts ordered = find_ordered_texts(root, change);
   change.with_modules.insert(ordered.for_imports.begin(), ordered.for_imports.end());
+  for (const std::string& id : ordered.for_imports) {
+    const std::set<std::string>& together = *change.texts.at(id).change;
+    if (together.size() > 1 && !may_change_guard(together, all)) change.for_imports.insert(id);
+  }
   if (ordered.texts.empty() || !ordered.module->is_asking_server()) {
     awaits_server_since_.reset();
   } else if (may_wait(awaits_server_since_, server_wait_max)) {

@@ -1,6 +1,8 @@
 #include "runtime/reload/preparation.h"
 
+#include <cstdlib>
 #include <filesystem>
+#include <unistd.h>
 
 #include "component/role.h"
 #include "runtime/imports/import_node.h"
@@ -334,6 +336,18 @@ std::set<std::string> Preparation::certain_failures(std::set<std::string> failin
 bool Preparation::keeps(const std::string& global_id) const {
   const auto found = effects.find(global_id);
   return found != effects.end() && found->second.action == Action::keep;
+}
+
+std::optional<std::string> Preparation::impossible_folder_of(const std::string& global_id) const {
+  const std::filesystem::path own = std::filesystem::path(running_storage_path) / global_id;
+  std::error_code ignored;
+  if (running.contains(global_id) || is_directory(own, ignored)) return std::nullopt;
+  std::filesystem::path nearest = own;
+  while (nearest.has_relative_path() && !exists(nearest, ignored)) nearest = nearest.parent_path();
+  std::string trial = nearest / ".trial-XXXXXX";
+  if (::mkdtemp(trial.data()) == nullptr) return own;
+  ::rmdir(trial.c_str());
+  return std::nullopt;
 }
 
 Result<> Preparation::review_copy(const std::string& global_id) {

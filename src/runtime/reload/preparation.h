@@ -74,6 +74,7 @@ struct Preparation {
   const std::unique_ptr<CopyServices> services;
   net::DryRunPorts& ports;
   std::unique_ptr<const PreparationFolder> folder;
+  const std::string running_storage_path;
   // A new lock file may forbid modules that have already been fetched.
   const bool has_new_lock = false;
   const OfferedModules offered_modules = OfferedModules::all;
@@ -129,6 +130,9 @@ struct Preparation {
   std::set<std::string> certain_failures(std::set<std::string> failing,
                                          const RunningNodes& copies) const;
   bool keeps(const std::string& global_id) const;
+  // Returns the folder of a new component if it can't be made. The copy then gets this folder
+  // instead of its own, so that it fails exactly if the component would.
+  std::optional<std::string> impossible_folder_of(const std::string& global_id) const;
   // Collects the errors, queue readers and refused ports from building a trial copy. Fails on any
   // error other than a port that is in use.
   Result<> review_copy(const std::string& global_id);

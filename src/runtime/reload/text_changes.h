@@ -36,6 +36,8 @@ struct TextChange {
   // These imports have new content in a mount. The texts in `with_modules` change with a module.
   ModuleContents modules = {};
   std::set<std::string> with_modules = {};
+  // These of them are the text or the path of a module, and have companions, such as its token.
+  std::set<std::string> for_imports = {};
 };
 
 struct OrderedTexts {
