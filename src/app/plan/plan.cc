@@ -141,6 +141,17 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
       if (other == id) own.push_back({key, {}});
     }
   }
+  // An address or a token that another component gives up is no move or renewal.
+  for (const auto& [other, component] : running) {
+    const auto effect = effects.find(other);
+    if (other == id || effect == effects.end()) continue;
+    const auto& [action, type, arguments, keys] = effect->second;
+    if (action != Action::remove && (action != Action::change || keys.empty())) continue;
+    std::erase_if(own, [&](const outgoing::NextOutput& next) {
+      return outgoing::is_served_by(next.key, keys_of(component)) &&
+             !outgoing::is_served_by(next.key, std::vector(keys.begin(), keys.end()));
+    });
+  }
   const auto heirs = outgoing::find_heirs(former, own, outgoing::Inheritance::same_owner);
   std::vector<std::string> orphans;
   for (size_t i = 0; i < former.size(); ++i)

@@ -11,6 +11,8 @@
 #include "components/prometheus/aggregate/aggregator.h"
 #include "components/prometheus/aggregate/cluster/sharing.h"
 #include "components/prometheus/aggregate/state_file.h"
+#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "services/cost/meter.h"
 #include "services/cost/needed_labels.h"
 
@@ -58,12 +60,15 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   Task<> restore(Duration interval, Duration stale_after);
   Task<> send(Aggregator::Closed closed, StopToken stop);
   Task<Result<>> save(std::string records);
+  bool follow_destinations();
 
   const std::shared_ptr<Aggregator> aggregator_;
   std::unique_ptr<Sharing> sharing_;  // Null if the program has no cluster.
   bool is_clustered_ = false;
   std::string replica_label_;
   std::string saved_replica_label_;
+  std::string destinations_;  // The totals were counted for these.
+  std::string saved_destinations_;
   std::optional<std::string> saved_rules_;  // It is missing until this run has saved them.
   bool is_restored_ = false;
   Moment moment_ = Moment::running;
@@ -151,6 +156,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [&] {
     has_crashed = has_crashed_since_state(options().data_path);
     saved_replica_label_ = read_replica_label(options().data_path);
+    destinations_ = saved_destinations_ = read_destinations(options().data_path);
     aggregator_->restore_settled_rules(read_settled_rules(options().data_path));
     aggregator_->restore_passed_series(read_passed_series(options().data_path));
     saved_names_ = read_misleading_names(options().data_path);
@@ -178,15 +184,37 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   }
 }
 
+// Another tenant must not get what was counted for the former one, as when two pipelines swap their
+// labels. Returns false while a load may still lead the results back to the former one.
+bool Aggregate::follow_destinations() {
+  const outgoing::OutputIdentity next = aggregator_->sample_destinations();
+  const std::vector present = {outgoing::reader_key_of(next)};
+  if (next.empty() || present.front() == destinations_) return true;
+  const auto is_replaced = [&](const outgoing::DestinationIdentity& former) {
+    return outgoing::has_replacement({outgoing::reader_key_of({former})}, present);
+  };
+  const outgoing::OutputIdentity former = outgoing::destinations_of_reader(destinations_);
+  if (!former.empty() && std::ranges::all_of(former, is_replaced)) {
+    const auto* const stored = options().services.find<outgoing::StoredData>();
+    if (stored != nullptr && stored->is_loading() && moment_ == Moment::running) return false;
+    logger().warn("the totals begin at zero, because the results go to another tenant or account");
+    sharing_ ? sharing_->forget_totals() : aggregator_->begin_again("");
+  }
+  destinations_ = present.front();
+  return true;
+}
+
 Task<> Aggregate::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   if (sharing_) tasks.spawn(sharing_->run(stop));
   const int64_t began_ms = to_unix_milliseconds(clock().wall());
   bool is_away = false;
+  follow_destinations();
   while (co_await clock().sleep(1s - clock().wall().time_since_epoch() % 1s, stop) ==
          Wake::elapsed) {
     if (sharing_) sharing_->set_mode(mode());
     if (sharing_) sharing_->notice_pause();
+    if (!follow_destinations()) continue;
     const bool was_away = std::exchange(is_away, sharing_ && sharing_->has_lost_sources());
     if (is_away && !was_away && sharing_->is_last_writer()) {
       const int64_t left_ms = to_unix_milliseconds(clock().wall());
@@ -200,6 +228,7 @@ Task<> Aggregate::run(StopToken stop) {
   }
   moment_ = Moment::stop;
   aggregator_->stop_taking();
+  follow_destinations();
   aggregator_->end_missed_switches(Closings::Occasion::stop);
   const auto* const program = options().services.find<LoadStop>();
   const bool is_removed = program != nullptr && !program->token.stop_requested();
@@ -331,6 +360,7 @@ Task<Result<>> Aggregate::save(std::string records) {
   if (sharing_ && sharing_->is_stranded()) co_return Result<>();
   const bool is_shared = sharing_ && sharing_->is_replaceable();
   const std::string label = replica_label_;
+  const std::string destinations = destinations_;
   co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
     // Totals without this file look like those of an earlier release. A failure mustn't skip them.
@@ -339,6 +369,8 @@ Task<Result<>> Aggregate::save(std::string records) {
     TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records), moment_));
     if (label != saved_replica_label_) TRY(write_replica_label(folder, label));
     saved_replica_label_ = label;
+    if (destinations != saved_destinations_) TRY(write_destinations(folder, destinations));
+    saved_destinations_ = destinations;
     if (auto names = aggregator_->misleading_names(); names != saved_names_) {
       TRY(write_misleading_names(folder, names));
       saved_names_ = std::move(names);

@@ -103,6 +103,14 @@ Result<> write_replica_label(const std::string& folder, std::string_view label) 
   return replace_private_file(folder + "/replica_label", label);
 }
 
+std::string read_destinations(const std::string& folder) {
+  return read_file(folder + "/destinations").value_or("");
+}
+
+Result<> write_destinations(const std::string& folder, std::string_view key) {
+  return replace_private_file(folder + "/destinations", key);
+}
+
 std::optional<std::string> read_settled_rules(const std::string& folder) {
   std::error_code ignored;
   if (std::filesystem::exists(std::filesystem::path(folder) / unowned_mark, ignored)) return "";

@@ -37,6 +37,11 @@ bool is_state_shared(const std::string& folder);
 std::string read_replica_label(const std::string& folder);
 Result<> write_replica_label(const std::string& folder, std::string_view label);
 
+// The stored totals were counted for these destinations; see outgoing::reader_key_of(). The key is
+// empty if they aren't known.
+std::string read_destinations(const std::string& folder);
+Result<> write_destinations(const std::string& folder, std::string_view key);
+
 // See Aggregator::settled_rules(). The key is empty for a new component, and missing if an earlier
 // release has left the totals. Ask it before read_state().
 std::optional<std::string> read_settled_rules(const std::string& folder);

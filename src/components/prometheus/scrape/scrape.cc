@@ -8,6 +8,9 @@
 #include "components/prometheus/scrape/target_set.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/measure_load.h"
+#include "components/shared/outgoing/storage/sample_route.h"
+#include "components/shared/outgoing/storage/served_by.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/share_of_targets.h"
 #include "components/shared/shared_http_clients.h"
 #include "schema/encode.h"
@@ -69,9 +72,13 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   void distribute();
   Task<> run_targets(StopToken stop);
   SteadyTime look();
+  void follow_destinations();
 
   std::shared_ptr<const Arguments> applied_;  // The runtime keeps them anyway.
   MetricsFanout fanout_;
+  outgoing::SampleRoute route_{options()};
+  outgoing::OutputIdentity destinations_;  // They were in force at the end of the last load.
+  std::optional<uint64_t> destinations_version_;
   ScrapeMetrics metrics_;
   const int64_t started_ms_;
   TargetSet targets_;
@@ -148,6 +155,7 @@ TargetDefaults Scrape::make_defaults(const Arguments& arguments, const std::stri
 Task<Result<>> Scrape::apply(std::shared_ptr<const void> arguments) {
   auto typed = std::static_pointer_cast<const Arguments>(std::move(arguments));
   CO_TRY(update(*typed));
+  follow_destinations();
   if (applied_ != nullptr && is_reload(*applied_, *typed)) metrics_.count_reload();
   applied_ = std::move(typed);
   co_return Result<>();
@@ -158,6 +166,7 @@ Result<> Scrape::update(Arguments arguments) {
   const std::string job = arguments.job_name.empty() ? options().global_id() : arguments.job_name;
   TRY(auto settings, make_settings(arguments, job));
   metrics_.set_job(job);
+  route_.set(arguments.forward_to);
   fanout_.set_receivers(arguments.forward_to);
   const TargetDefaults defaults = make_defaults(arguments, job);
   auto* cluster = options().services.find<Cluster>();
@@ -227,7 +236,21 @@ Task<> Scrape::run_targets(StopToken stop) {
   });
 }
 
+// The last scrape and the markers of a removed target would show its series to a new tenant.
+void Scrape::follow_destinations() {
+  const auto* const stored = options().services.find<outgoing::StoredData>();
+  if (stored == nullptr || destinations_version_ == stored->destinations_version()) return;
+  const uint64_t version = stored->destinations_version();
+  const bool is_settled = !stored->is_loading();
+  outgoing::OutputIdentity present = route_.destinations();
+  if (outgoing::changes_owner(destinations_, present)) targets_.silence_former_targets();
+  if (!is_settled) return;
+  destinations_ = std::move(present);
+  destinations_version_ = version;
+}
+
 SteadyTime Scrape::look() {
+  follow_destinations();
   if (cluster_has_changed_.exchange(false) && shared_ != nullptr) distribute();
   return targets_.shed().report(options().host);
 }

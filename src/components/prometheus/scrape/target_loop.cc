@@ -96,6 +96,11 @@ bool TargetLoop::is_handed_over() const {
   return ending_ == Ending::handed_over;
 }
 
+bool TargetLoop::is_silent() const {
+  const MutexLock lock(mutex_);
+  return ending_ == Ending::silent;
+}
+
 void TargetLoop::interrupt() {
   const MutexLock lock(mutex_);
   wait_stop_.request_stop();
@@ -150,6 +155,7 @@ WallTime TargetLoop::due_time(const ScrapeTarget& target, SteadyTime next) const
 std::optional<SteadyTime> TargetLoop::next_turn() {
   const MutexLock lock(mutex_);
   wait_stop_ = StopSource(std::nostopstate);
+  if (ending_ == Ending::silent) return std::nullopt;
   is_gone_ = ending_ == Ending::with_markers;
   if (is_gone_) {
     if (is_marked_ || !last_start_) return std::nullopt;
@@ -266,7 +272,7 @@ Task<> TargetLoop::scrape() {
 
   auto body = environment_.buffers.bodies.borrow();
   Fetched fetched = co_await fetch(held, &*body);
-  if (is_stopped()) co_return;
+  if (is_stopped() || is_silent()) co_return;
   if (fetched.lacks_memory) co_return shed(ShedReason::memory);
 
   auto scratch = environment_.buffers.scratches.borrow();

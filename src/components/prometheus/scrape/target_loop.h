@@ -94,6 +94,7 @@ class TargetLoop {
   enum class Ending : unsigned char {
     handed_over,   // The series go on elsewhere when the term is over: no markers.
     with_markers,  // The target is gone: marks its series after two more intervals.
+    silent,        // It passes nothing on any more, not even a scrape that is under way.
   };
   void end(Ending ending);
   bool is_handed_over() const;
@@ -117,6 +118,7 @@ class TargetLoop {
 
   std::shared_ptr<const Current> current() const;
   bool is_stopped() const { return environment_.stop.stop_requested(); }
+  bool is_silent() const;
   SteadyTime first_scrape_time(const ScrapeTarget& target) const;
   bool is_missed() const;
   WallTime due_time(const ScrapeTarget& target, SteadyTime next) const;

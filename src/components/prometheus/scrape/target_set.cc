@@ -170,6 +170,11 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
   environment_.metrics.count_sync(std::chrono::duration<double>(took).count(), failed);
 }
 
+void TargetSet::silence_former_targets() {
+  for (const auto& [place, loop] : ending_) loop->end(TargetLoop::Ending::silent);
+  for (const auto& [when, loop] : std::exchange(due_, {})) schedule(*loop);
+}
+
 void TargetSet::schedule(TargetLoop& loop) {
   // A target that has just been scraped is mostly the last one to be due.
   if (const auto when = loop.next_turn())

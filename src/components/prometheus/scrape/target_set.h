@@ -31,6 +31,9 @@ class TargetSet final : private ScrapeSource {
               const TargetDefaults& defaults, std::shared_ptr<const LoopSettings> settings,
               size_t target_limit, const TargetList& moved);
 
+  // The targets that are gone by now pass nothing on any more. On the component's strand.
+  void silence_former_targets();
+
   // Additional work of the owner whenever the set wakes up. Returns the time of the next call.
   using Look = std::function<SteadyTime()>;
   // Scrapes until asked to stop. On the component's strand.

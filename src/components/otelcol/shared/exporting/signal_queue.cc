@@ -253,11 +253,17 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
   const SendingQueueArguments& queue = settings_.queue;
   using enum outgoing::DurableQueue::Gathering;
   const outgoing::OutputIdentity former = std::exchange(destinations_, destinations_in(outputs));
-  // An open batch is part of the backlog of a backend that goes without a successor, or with its
-  // route.
+  const auto is_of_another = [&](const outgoing::DurableQueue::Output& output) {
+    const std::string key = outgoing::reader_key_of(output.identity);
+    return context_.stored != nullptr && (context_.stored->has_other_owner(options_.place, key) ||
+                                          context_.stored->has_former_owner(options_.place, key));
+  };
+  // An open batch is part of the backlog of a backend that goes without a successor, with its
+  // route, or for that of another pipeline. Otherwise both would have it after a kill in this load.
   if (batcher_ && batcher_->has_open() &&
       (count_backends(destinations_) < count_backends(former) ||
-       !gone_with_route(former, destinations_).empty())) {
+       !gone_with_route(former, destinations_).empty() ||
+       (!queue_.keeps_destinations(outputs) && std::ranges::any_of(outputs, is_of_another)))) {
     // The senders wait for open_log(), or one that ends could pass on what also stays its backlog.
     for (const auto& outlet : outlets_) outlet.sender->hold();
     batcher_->close_all();

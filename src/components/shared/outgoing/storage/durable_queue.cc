@@ -48,11 +48,9 @@ std::vector<std::string> keys_in(const auto& outputs) {
   return keys;
 }
 
-// A token isn't a renewal if it belonged to another component that has dropped it or was removed.
-bool is_token_of_another(const QueueContext& context, const QueuePlace& place,
-                         const std::string& former, const std::string& heir) {
-  const DestinationIdentity next = destination_of_reader(heir);
-  if (!next.account.empty() || next.secret == destination_of_reader(former).secret) return false;
+// An address or a token is no move or renewal if it belonged to another component that has dropped
+// it or was removed.
+bool was_of_another(const QueueContext& context, const QueuePlace& place, const std::string& heir) {
   bool is_found = context.stored->has_former_owner(place, heir);
   std::vector<std::string> relatives = context.stored->relatives_of(place.component);
   std::ranges::move(context.stored->relatives_across_items(place.component),
@@ -215,13 +213,16 @@ SharedBacklogs DurableQueue::shared_backlogs(const StoredData::Keys& keys) const
 void DurableQueue::decide_backlogs() {
   std::map<std::string, std::vector<std::string>> former_keys;
   for (auto& [key, heirs, newcomers, has_records] : std::exchange(undecided_, {})) {
-    std::erase_if(heirs, [&](const std::string& heir) {
-      return has_records && is_token_of_another(context_, place_, key, heir);
-    });
+    const auto is_foreign = [&](const auto& heir) {
+      return was_of_another(context_, place_, heir);
+    };
+    const bool is_displaced = std::erase_if(heirs, is_foreign) > 0 && heirs.empty();
     const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
     using enum StoredData::Among;
-    if (context_.stored->has_new_owner(place_, key, leads_to_components_ ? same_item : all_items)) {
-      move_out(key);
+    const bool has_new_owner =
+        context_.stored->has_new_owner(place_, key, leads_to_components_ ? same_item : all_items);
+    if (has_new_owner || is_displaced) {
+      has_new_owner ? (void)move_out(key) : keep_without_owner(key);
       for (const auto& log : logs)
         for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);
     } else if (!heirs.empty()) {
@@ -267,8 +268,8 @@ void DurableQueue::announce_outputs(const std::vector<Output>& outputs) const {
   // A request that began now would be cancelled, and would both arrive and stay in the backlog.
   for (const Outlet& outlet : outlets())
     if (!is_served_by(outlet.key, next)) outlet.sender->hold();
-  if (context_.stored != nullptr && options_.flush && has_replacement(keys_in(outlets()), next))
-    context_.stored->send_held_lines();
+  if (context_.stored != nullptr && options_.flush)
+    context_.stored->send_held_lines(keys_in(outlets()), next);
 }
 
 bool DurableQueue::keeps_destinations(const std::vector<Output>& outputs) const {

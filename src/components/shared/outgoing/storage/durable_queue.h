@@ -96,8 +96,8 @@ class DurableQueue {
   enum class Gathering : unsigned char { nothing, a_batch };
   std::vector<Outlet> set_outputs(const std::vector<Output>& outputs,
                                   Gathering gathering = Gathering::nothing);
-  // Makes stages flush the lines that they hold if a destination is about to be replaced by another
-  // tenant or account. The owner must be able to accept lines during this call.
+  // Makes stages flush the lines that they hold if a destination is about to go. The owner must be
+  // able to accept lines during this call.
   void announce_outputs(const std::vector<Output>& outputs) const;
   // Tells whether these outputs have all the present destinations.
   bool keeps_destinations(const std::vector<Output>& outputs) const;

@@ -64,8 +64,8 @@ std::string route_key_of(const OutputIdentity& all) {
 }  // namespace
 
 void LineRoute::announce(const Next& next) const {
-  if (stored_ != nullptr && has_replacement({key()}, {route_key_of(destinations_behind(next))}))
-    stored_->send_held_lines();
+  if (stored_ != nullptr)
+    stored_->send_held_lines({key()}, {route_key_of(destinations_behind(next))});
 }
 
 void LineRoute::set(Next next) {

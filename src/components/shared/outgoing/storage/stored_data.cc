@@ -216,14 +216,13 @@ bool StoredData::has_new_owner(const QueuePlace& place, const std::string& key, 
   return !std::ranges::includes(former, present);
 }
 
+// The component may be of any kind: a processor also has to notice that two exporters have swapped.
 bool StoredData::has_former_owner(const QueuePlace& place, const std::string& key) const {
-  const std::string family = family_of(place.component);
   const MutexLock lock(mutex_);
   return std::ranges::any_of(claims_ | std::views::values, [&](const auto& claim) {
     const std::string& other = claim->place_.component;
     return other != place.component && claim->keys_before_load_ &&
-           is_kin(family_of(other), family) && is_served_by(key, *claim->keys_before_load_) &&
-           !is_served_by(key, claim->keys_);
+           is_served_by(key, *claim->keys_before_load_) && !is_served_by(key, claim->keys_);
   });
 }
 
@@ -287,7 +286,12 @@ std::shared_ptr<void> StoredData::hold_lines(std::function<bool()> send) {
   return holder;
 }
 
-void StoredData::send_held_lines() {
+void StoredData::send_held_lines(const std::vector<std::string>& former,
+                                 const std::vector<std::string>& next) {
+  // A new URL or token may be a renewal, or belong to another pipeline whose label has been taken.
+  // Only the end of a load tells, and decides for what is in the queues by then.
+  const auto stays = [&](const std::string& key) { return is_served_by(key, next); };
+  if (is_loading() ? std::ranges::all_of(former, stays) : !has_replacement(former, next)) return;
   MutexLock lock(mutex_);
   const auto holders = line_holders_;
   lock.unlock();

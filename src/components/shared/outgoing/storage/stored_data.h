@@ -114,10 +114,11 @@ class StoredData final : public LoadObserver {
   uint64_t orphans() const { return orphans_; }
 
   // Registers `send`, which flushes a stage's held lines and returns whether there were any. While
-  // the result lives, it is called before a writer changes its tenant or account, because the lines
-  // belong to the former tenant.
+  // the result lives, it is called before a destination goes, because the lines belong to that.
   [[nodiscard]] std::shared_ptr<void> hold_lines(std::function<bool()> send);
-  void send_held_lines();
+  // Call this before the readers of a writer, or those behind a stage, change.
+  void send_held_lines(const std::vector<std::string>& former,
+                       const std::vector<std::string>& next);
   // Returns false if a component of this process has written to the path before.
   bool begin_file(const std::string& path);
 

@@ -1,0 +1,123 @@
+"""Two pipelines swap their labels, or one takes the label of the other. Nothing of a customer may reach the other one."""
+import subprocess
+import unittest
+
+from backlogs_test import BATCH, ITEMS, LOKI
+from http_targets import Quiet, Server, Sink
+from peers import ALLOY, Alloy, Story, eventually
+from simulated_graph import block
+from stores import EXPORTER, FLAGS, Client, StoreStory, all_stores, endpoint, exporter
+
+
+class OnlyTheAddressDiffers(StoreStory):
+    """A new address alone may also be that of a backend which has moved."""
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, FLAGS))
+
+    def test_held_lines_stay_with_their_customer(self):
+        clients = {"a": Client("api"), "b": Client("api")}
+
+        def config(labels):
+            stage = 'stage.multiline {\nfirstline = "."\nmax_wait_time = "1h"\n}\n'
+            return "".join(client.receiver(f"loki.process.{label}") + block(LOKI, label, endpoint(LOKI, self.backend.url(site)))
+                           + block("loki.process", label, f"{stage}forward_to = [{LOKI}.{label}.receiver]")
+                           for label, (site, client) in zip(labels, clients.items()))
+        self.start(config("xy"))
+        clients["a"].send(ITEMS, "red")
+        clients["b"].send(ITEMS, "blue")
+        self.reload(config("yx"))
+        self.check_arrivals({site: client.acknowledged for site, client in clients.items()})
+
+    def test_the_backlog_of_a_removed_customer_stays_behind_as_the_plan_says(self):
+        # During an outage, a client of profiles waits for its answer.
+        chosen = lambda: [store for store in all_stores() if store.client.feed != "profiles"]
+        stores, others = chosen(), chosen()
+        self.backend.own_status["b"] = 200
+        self.start("".join(store.text("one", self.backend.url("a")) + other.text("two", self.backend.url("b"))
+                           for store, other in zip(stores, others)))
+        for store, other in zip(stores, others):
+            store.client.send(ITEMS, "red")
+            other.client.send(1, "blue")
+        eventually(lambda: len(self.backend.taken["b"]) == len(others))
+        of_others = sorted(self.backend.taken["b"])
+        remaining = "".join(store.text("one", self.backend.url("b")) for store in stores)
+        (self.folder / "next").write_text(remaining)
+        plan = subprocess.check_output([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"], text=True)
+        self.assertIn(f"Data waits in {LOKI}.one ({ITEMS} items): it loses its owner.", plan)
+        self.reload(remaining)
+        self.assertLessEqual({store.id("one") for store in stores if ".tail_sampling" not in store.kind},
+                             {folder.split("-removed")[0] for folder in self.listed() if "-removed" in folder})
+        self.check_arrivals({"b": of_others}, unordered=["b"])
+
+    def batch(self, client, label, output):
+        return client.receiver(f"{BATCH}.{label}") + block(
+            BATCH, label, f'timeout = "1h"\noutput {{ traces = [{EXPORTER}.{output}.input] }}')
+
+    def test_the_open_batch_of_a_removed_processor_does_not_follow_swapped_exporters(self):
+        client = Client("spans")
+        exporters = lambda labels: "".join(exporter(label, self.backend.url(site)) for label, site in zip(labels, "ab"))
+        self.start(self.batch(client, "all", "x") + exporters("xy"))
+        client.send(ITEMS)
+        self.reload(exporters("yx"))
+        self.restart(self.batch(client, "all", "y") + exporters("yx"))
+        self.check_arrivals({"a": client.acknowledged})
+
+
+class Metrics(Story):
+    def setUp(self):
+        super().setUp()
+        self.sinks = {"a": self.enter(Sink()), "b": self.enter(Sink())}
+
+        class Target(Quiet):
+            def do_GET(self):
+                self.answer(200, b'# TYPE orders_total counter\norders_total{customer="%s",pod="p"} 1\n' % self.path[1:].encode())
+        self.target = self.enter(Server(Target))
+
+    def config(self, labels, aggregates):
+        text = ""
+        for label, (customer, sink) in zip(labels, self.sinks.items()):
+            output = f"prometheus.remote_write.{customer}.receiver"
+            text += block("prometheus.remote_write", customer, endpoint(
+                "prometheus.remote_write", f"http://{sink.address}", f'headers = {{"X-Scope-OrgID" = "{customer}"}}'))
+            if aggregates:
+                text += block("prometheus.aggregate", label, f'interval = "1s"\nmax_delay = "1s"\nforward_to = [{output}]\n'
+                              'rule {\nmatch = "orders_total"\nwithout = ["pod"]\n}')
+                output = f"prometheus.aggregate.{label}.receiver"
+            text += block("prometheus.scrape", label, f'targets = [{{__address__ = "{self.target.address}", __metrics_path__ = "/{customer}", '
+                          f'instance = "{customer}"}}]\nscrape_interval = "500ms"\nscrape_timeout = "500ms"\nforward_to = [{output}]')
+        return text
+
+    def await_results(self, labels):
+        """By then, whatever had ended with the former label would have been sent."""
+        for label, (customer, sink) in zip(labels, self.sinks.items()):
+            count = lambda sink=sink, job=f"prometheus.scrape.{label}", customer=customer: len(sink.values("orders_total", job=job, instance=customer))
+            before = count()
+            eventually(lambda count=count, before=before: count() >= before + 4)
+
+    def swap(self, aggregates, by_restart=False):
+        alloy = self.enter(Alloy(self.folder, self.config("xy", aggregates), FLAGS))
+        self.await_results("xy")
+        if by_restart:
+            self.assertEqual(alloy.stop(), 0)
+            alloy.config_path.write_text(self.config("yx", aggregates))
+            alloy.start()
+        else:
+            self.assertEqual(alloy.reload(self.config("yx", aggregates))[0], 200)
+        self.await_results("yx")
+        self.assertEqual(alloy.stop(), 0)
+        for customer, sink in self.sinks.items():
+            self.assertEqual({dict(labels)["instance"] for labels in sink.series}, {customer})
+
+    def test_markers_stay_away_from_the_other_tenant(self):
+        self.swap(aggregates=False)
+
+    def test_totals_stay_away_from_the_other_tenant(self):
+        self.swap(aggregates=True)
+
+    def test_stored_totals_stay_away_from_the_other_tenant(self):
+        self.swap(aggregates=True, by_restart=True)
+
+
+if __name__ == "__main__":
+    unittest.main()
