@@ -347,6 +347,8 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   table_.declare(group, declared_kind(series), now_ms_);
   if (current_batch_facts().is_shared) group.head.is_shared = true;
   if (current_batch_facts().is_aggregated) group.head.has_results = true;
+  if (current_batch_facts().may_be_partial)
+    group.expect_type(static_cast<uint32_t>((now_ms_ + types_interval_ms) / 1000));
   place.input = input & ((1U << 30) - 1);
   return place;
 }
@@ -390,7 +392,7 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
   // A result may only turn out to be a total later, as by its first histogram.
   if (scrape.facts.previous_push_ms != nullptr) scraped_ms = std::max(scraped_ms, sample.time_ms);
   if (Group& group = table_.group_of(place.input); group.asks_type || group.disputed_s != 0) {
-    group.asks_type = false;
+    group.asks_type = table_.may_get_type(group, now_ms_);
     table_.declare(group, declared_kind(series), now_ms_);
   }
   // A budget dates its marker just before the scrape whose sample it sends in another way.

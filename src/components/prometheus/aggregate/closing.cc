@@ -178,7 +178,8 @@ class Closer {
   Closing close(const Group& group, const InputSummary& inputs) {
     const Progress& progress = group.progress;
     Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
-    if (!is_stop_ && awaits_further_results(group, inputs)) return {.has_live = inputs.has_live};
+    if (!is_stop_ && (awaits_further_results(group, inputs) || awaits_type(group, inputs)))
+      return {.has_live = inputs.has_live};
     // Only some of a singleton's first sums would be ready.
     if (is_stop_ && table_.is_singleton() && !group.is_total() && !progress.is_open) return {};
     if (inputs.is_waiting() && !is_stop_) {
@@ -217,6 +218,12 @@ class Closer {
     const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
     return group.head.has_results && group.progress.sent_ms == never && inputs.is_waiting() &&
            now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
+  }
+
+  // In a sum of counters that are taken for gauges, each one that comes or goes is a spike.
+  bool awaits_type(const Group& group, const InputSummary& inputs) const {
+    return table_.may_get_type(group, now_ms_) && !group.is_total() && !group.is_unchanged() &&
+           inputs.is_waiting() && group.rises > 4 * group.falls;
   }
 
   // Gauges that go raw are sent ahead of their switch. A query would add the last point of their

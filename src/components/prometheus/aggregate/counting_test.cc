@@ -439,4 +439,21 @@ TEST_CASE("what a series counted while it was sent raw doesn't count when it ret
   CHECK(std::ranges::count(bench.backend->histories.at("g"), 5, &TimedValue::value) >= 49);
 }
 
+TEST_CASE("a pushed metric that only rises waits for its type, which may come a minute later") {
+  Bench bench(10s);
+  const int64_t begin_ms = bench.now_ms();
+  bench.pass(300, [&](int second) {
+    DeclaredTypes types;
+    if (second >= 60) types.add("faults", FamilyType::counter);
+    const BatchTargetScope scope(nullptr, &types, {.may_be_partial = true});
+    if (second % 5 != 0) return;
+    bench.push({{"faults,pod=a", 1e6 + second}, {"untyped,pod=a", second}, {"level,pod=a", 7}});
+    if (second >= 30) bench.push({{"faults,pod=b", 1e6 + second}});
+    if (second == 30) CHECK(bench.backend->histories.contains("level"));
+  });
+  check_each_rate(bench.backend->histories.at("faults"), 2);
+  check_each_rate(bench.backend->histories.at("untyped"), 1);
+  CHECK(bench.backend->histories.at("untyped").front().time_ms <= begin_ms + 15'000);
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench

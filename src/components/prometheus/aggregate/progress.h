@@ -21,6 +21,8 @@ inline constexpr int64_t future_max_ms = 10 * 60'000;
 inline constexpr int64_t lookback_ms = 5 * 60'000;
 // This is the usual timeout of a scrape.
 inline constexpr int64_t transit_max_ms = 10'000;
+// With remote write 1.0, Prometheus sends types apart from the samples, at this interval.
+inline constexpr int64_t types_interval_ms = 60'000;
 // A result has at most this many open intervals. Beyond that, the oldest get no point.
 inline constexpr int64_t windows_max = 4096;
 // Above this, a double can't count in steps of 1.

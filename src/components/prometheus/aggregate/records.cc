@@ -44,6 +44,7 @@ enum RecordField : uint8_t {
   delivered_field,
   own_field,
   results_field,
+  type_due_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -226,6 +227,9 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case recalled_field:
       record.head.is_recalled = true;
       return true;
+    case type_due_field:
+      record.head.type_due_s = static_cast<uint32_t>(in.number());
+      return true;
     case gathering_id_field:
       if (!record.inputs.empty()) record.inputs.back().gathering_id = in.number();
       return true;
@@ -269,6 +273,8 @@ void RecordWriter::begin(const RecordHead& head, const Series& result, const Rul
   if (head.has_results) protobuf::append_varint_field(record_, results_field, 1);
   if (head.is_shared) protobuf::append_varint_field(record_, shared_field, 1);
   if (head.is_recalled) protobuf::append_varint_field(record_, recalled_field, 1);
+  if (head.type_due_s != 0 && head.declared == Kind::unknown)
+    protobuf::append_varint_field(record_, type_due_field, head.type_due_s);
   if (rule != nullptr) protobuf::append_bytes_field(record_, recipe_field, rule->recipe);
 }
 

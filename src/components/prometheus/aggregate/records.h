@@ -53,6 +53,7 @@ struct RecordHead {
   bool is_shared = false;         // It has series of targets that the nodes share.
   bool has_results = false;       // Some of its series come from another aggregation.
   bool is_recalled = false;       // The type was declared only for other results of its name.
+  uint32_t type_due_s = 0;  // If its samples may precede their type, this is when that is due.
 };
 
 // A counter that has been silent for too long. If it returns, its value isn't news.

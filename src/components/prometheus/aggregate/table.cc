@@ -108,6 +108,7 @@ void Table::declare(Group& group, Kind told, int64_t now_ms) {
   Progress& progress = group.progress;
   // The open intervals were counted for the other type.
   if (!progress.windows.empty()) progress.skip_until(progress.windows.back().end_ms + 1);
+  progress.began_ms = never;
   progress.late = {};
   progress.must_restart = true;
 }
@@ -206,6 +207,7 @@ bool Table::match_rule(Group& group, const RulePointer& rule) {
 void Table::offer_rule(Group& group, const Record& record) {
   if (record.head.is_shared) group.head.is_shared = true;
   if (record.head.has_results) group.head.has_results = true;
+  group.expect_type(record.head.type_due_s);
   const uint64_t key = record.head.rule_key;
   if (group.rule && (group.rule->key == key || group.is_rule_matched)) return;
   RulePointer rule = rules_.with_key(key);

@@ -75,6 +75,9 @@ struct Group {
     return guessed == Kind::gauge ? rises >= 20 && falls <= rises / 100
                                   : falls >= 5 && falls >= rises / 4;
   }
+  void expect_type(uint32_t due_s) {
+    if (due_s != 0 && (head.type_due_s == 0 || due_s < head.type_due_s)) head.type_due_s = due_s;
+  }
   // Tells whether its sum is a total of increases.
   bool is_total() const {
     return form == Form::number ? kind() == Kind::counter : form == Form::histogram;
@@ -180,6 +183,10 @@ class Table {
   void declare(Group& group, Kind told, int64_t now_ms);
   // The same for the type in another node's sample.
   void offer_type(Group& group, const RecordHead& head, int64_t now_ms);
+  bool may_get_type(const Group& group, int64_t now_ms) const {
+    return group.is_guessed() &&
+           now_ms < int64_t{group.head.type_due_s} * 1000 + group.step_ms + timing_.delay_max_ms;
+  }
   // The hashes of the names that suggest another type than their senders have declared. A type may
   // come a minute after the first samples, and a counter that is taken for a gauge makes a spike.
   std::set<uint64_t>& misleading_names() { return misleading_names_; }
