@@ -178,7 +178,7 @@ class Closer {
   Closing close(const Group& group, const InputSummary& inputs) {
     const Progress& progress = group.progress;
     Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
-    if (!is_stop_ && (awaits_further_results(group, inputs) || awaits_type(group, inputs)))
+    if (!is_stop_ && (awaits_further_inputs(group, inputs) || awaits_type(group, inputs)))
       return {.has_live = inputs.has_live};
     // Only some of a singleton's first sums would be ready.
     if (is_stop_ && table_.is_singleton() && !group.is_total() && !progress.is_open) return {};
@@ -213,10 +213,12 @@ class Closer {
 
  private:
   // An aggregation in front sends each result when that is complete, with the times that it has
-  // waited for. Those that haven't come yet can't be awaited one by one.
-  bool awaits_further_results(const Group& group, const InputSummary& inputs) const {
+  // waited for. Senders bring their backlogs in the same way. A new result can't await those that
+  // haven't come yet one by one.
+  bool awaits_further_inputs(const Group& group, const InputSummary& inputs) const {
     const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
-    return group.head.has_results && group.progress.sent_ms == never && inputs.is_waiting() &&
+    return (group.head.has_results || group.has_had_backlog) && group.progress.sent_ms == never &&
+           inputs.is_waiting() &&
            now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
   }
 

@@ -145,6 +145,16 @@ void Table::restart_if_silent(InputNumber number, const Reading& sample) {
   if (is_silent(number, sample)) group_of(number).progress.must_restart = true;
 }
 
+// A reload or a restart may have led the series to a result that doesn't know its senders yet.
+// Samples that have waited for a new owner in a cluster come together.
+bool Table::is_backlog_after_change(const Reading& sample) const {
+  const int64_t arrived_ms = int64_t{sample.arrived_s} * 1000;
+  return !sample.is_scraped && !sample.is_first &&
+         arrived_ms - sample.time_ms > timing_.delay_max_ms &&
+         arrived_ms < std::max(reloaded_ms_, owned_since_ms_) + timing_.stale_after_ms &&
+         sample.time_ms > std::max(placed_ms_, first_time_ms_);
+}
+
 Counted Table::count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                          Replica replica) {
   Reading& last = inputs_[number].reading;
@@ -155,6 +165,7 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
     was_led_past ? restart_if_silent(number, sample) : restart_if_moved(number, sample);
   }
   if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
+  if (is_backlog_after_change(sample)) group_of(number).has_had_backlog = true;
   // One replica neither ends a series nor brings it back.
   if (!group_of(number).is_total() && precedes_move(sample, last, timing_) &&
       (replica == 0 || !(last.has_ended || std::isnan(sample.value))))
@@ -191,8 +202,10 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   // A sender may repeat a batch, and a target may repeat a sample with its own timestamp.
   if (sample.time_ms <= last.time_ms)
     return sample.time_ms == last.time_ms || sample.is_first ? Counted::yes : Counted::late;
+  if (sample.is_start && !sample.is_moved() && !std::isnan(sample.value) && last.time_ms != never)
+    return Counted::yes;
+  note_return(number, sample);
   if (std::isnan(sample.value)) return count_end(number, sample);
-  if (sample.is_start && !sample.is_moved() && last.time_ms != never) return Counted::yes;
 
   Group& group = group_of(number);
   if (histogram != nullptr) group.take_form_of(*histogram);
@@ -211,16 +224,6 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
 
   if (sample.is_scraped && last.is_scraped && sample.step_ms > last.step_ms)
     begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
-
-  const uint32_t heard_s =
-      std::max(std::exchange(group.arrived_s, sample.arrived_s), last.arrived_s);
-  const bool senders_return =
-      !sample.is_scraped && last.time_ms != never &&
-      (int64_t{sample.arrived_s} - heard_s) * 1000 > group.step_of(last) + timing_.delay_max_ms;
-  if (senders_return || (is_total && last.has_ended && is_silent(number, sample))) {
-    group.returned_s = sample.arrived_s;
-    group.outage_ms = group.progress.newest_ms;
-  }
 
   Reading next = sample;
   next.step_ms = step_after(last, sample, group) & Reading::step_max_ms;
@@ -255,6 +258,24 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   last = next;
   group.has_state = true;
   return counted;
+}
+
+// After an edit of its rule, a marker is all that a sender brings to its former result.
+void Table::note_return(InputNumber number, const Reading& sample) {
+  const Reading& last = inputs_[number].reading;
+  Group& group = group_of(number);
+  const bool is_marker = std::isnan(sample.value);
+  if (is_marker && (!sample.is_start || last.is_scraped)) return;
+  const uint32_t heard_s =
+      std::max(std::exchange(group.arrived_s, sample.arrived_s), last.arrived_s);
+  const bool senders_return =
+      !sample.is_scraped && last.time_ms != never &&
+      (int64_t{sample.arrived_s} - heard_s) * 1000 > group.step_of(last) + timing_.delay_max_ms;
+  if (senders_return ||
+      (!is_marker && group.is_total() && last.has_ended && is_silent(number, sample))) {
+    group.returned_s = sample.arrived_s;
+    group.outage_ms = group.progress.newest_ms;
+  }
 }
 
 void Table::note_new_sum(const Reading& sample) {

@@ -429,4 +429,34 @@ TEST_CASE("after an outage of all senders, a result waits for one that returns a
     CHECK(std::abs(sum - static_cast<double>(time_ms - begin_ms) / 500) <= 10);
 }
 
+TEST_CASE("a rule that is edited during an outage of all senders waits for the last to return") {
+  for (const int edit_s : {130, 228}) {
+    INFO("edited at ", edit_s);
+    Bench bench{10s};
+    const int64_t begin_ms = bench.now_ms();
+    std::vector<SeriesRef> kept;
+    for (const char* name : {"c_total,pod=0", "c_total,pod=1", "g,pod=0", "g,pod=1"})
+      kept.push_back(sample_text::series_named(bench.store, std::string(name) + ",zone=z"));
+    int sent_s[2] = {};
+    bench.pass(500, [&](int second) {
+      if (second == edit_s) bench.without = {"pod", "zone"};
+      if (second == edit_s) bench.configure();
+      for (const int sender : {0, 1}) {
+        if (second >= 100 && second < 230 + 28 * sender) continue;
+        for (int& next_s = sent_s[sender]; next_s <= second; next_s += 5) {
+          bench.push_at(begin_ms + next_s * 1000,
+                        {{fmt::format("c_total,pod={},zone=z", sender), 10 * next_s},
+                         {fmt::format("g,pod={},zone=z", sender), 1}});
+        }
+      }
+    });
+    const std::vector<double> rates = rates_of(bench.backend->histories.at("c_total"));
+    REQUIRE(rates.size() > 35);
+    CHECK(std::ranges::min(rates) == doctest::Approx(20));
+    CHECK(std::ranges::max(rates) == doctest::Approx(20));
+    for (int second = 20; second < 480; ++second)
+      REQUIRE_MESSAGE(bench.backend->gauges_at(begin_ms + second * 1000) == 2, second);
+  }
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench

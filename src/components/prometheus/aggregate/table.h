@@ -119,9 +119,10 @@ struct Group {
   bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
   bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
   bool has_replicas = false;
-  bool is_own_input = false;    // A matched series has the labels of the result.
-  bool is_inherited = false;    // It has come from another component.
-  bool has_lost_owner = false;  // Its former owner has failed, and with it some of its samples.
+  bool is_own_input = false;     // A matched series has the labels of the result.
+  bool is_inherited = false;     // It has come from another component.
+  bool has_lost_owner = false;   // Its former owner has failed, and with it some of its samples.
+  bool has_had_backlog = false;  // A pushed sample has come late, soon after a reload or a start.
   // While senders disagree about the type, these say when each side was last heard.
   // Otherwise the second is 0.
   uint32_t agreed_s = 0;
@@ -368,10 +369,12 @@ class Table {
   bool was_delivered(InputNumber number, const Reading& sample);
   bool is_silent(InputNumber number, const Reading& sample);
   void restart_if_silent(InputNumber number, const Reading& sample);
+  bool is_backlog_after_change(const Reading& sample) const;
   bool was_sent_otherwise(InputNumber number, const Reading& sample);
   Counted count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                     Replica replica);
   Counted count_chosen(InputNumber number, const Reading& sample, const Buckets* histogram);
+  void note_return(InputNumber number, const Reading& sample);
   void note_new_sum(const Reading& sample);
   Counted count_before_move(InputNumber number, const Reading& sample, const Buckets* histogram);
   Counted count_end(InputNumber number, const Reading& marker);
