@@ -223,7 +223,11 @@ class Aggregator final : public outgoing::SamplesRelay {
   }
   bool was_raw_elsewhere(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
   void end_other_place(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
+  void end_pushed_place(const Sample& sample, const Scrape& scrape) REQUIRES(mutex_);
+  bool end_in_result_of(const Rule& rule, const Series& series, Reading marker) REQUIRES(mutex_);
   bool may_arrive(const Scrape& scrape) const REQUIRES(mutex_) {
+    if (scrape.facts.previous_push_ms != nullptr)
+      return !other_rules_.empty() || !former_rules_.rules().empty();
     return scrape.facts.is_shared && scrape.step_ms != 0 &&
            (!other_rules_.empty() || !arrivals_.empty());
   }
@@ -315,6 +319,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // These gauges have come from a result of another member, and pass from their switch on.
   std::unordered_map<uint32_t, Switch> arrivals_ GUARDED_BY(mutex_);
   std::vector<IndexedRules> other_rules_ GUARDED_BY(mutex_);
+  RuleIndex former_rules_ GUARDED_BY(mutex_);  // It is empty outside of a cluster.
   PassedSeries passed_series_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
   std::atomic<bool> has_peers_ = false;

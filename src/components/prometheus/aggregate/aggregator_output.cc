@@ -116,6 +116,7 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
     problem = "new series are dropped, because max_series or the memory limit is reached";
   table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000),
                      has_refused ? Table::Room::lacking : Table::Room::enough);
+  if (now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms) former_rules_ = {};
   if (!former_places_.empty() && now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms) {
     former_places_ = std::vector<Place>();
     std::ranges::replace_if(places_, &Place::is_muted, Place());

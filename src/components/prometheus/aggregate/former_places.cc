@@ -12,6 +12,8 @@ namespace alloy::prometheus::aggregate {
 // A series that hasn't left its place of an earlier change is still there. If it passes, it may be
 // in its next result too.
 void Aggregator::retire_places() {
+  if (table_.is_in_cluster())
+    former_rules_ = RuleIndex({table_.rules().rules().begin(), table_.rules().rules().end()});
   former_places_.resize(std::max(former_places_.size(), places_.size()));
   for (size_t slot = 0; slot < places_.size(); ++slot) {
     Place& former = former_places_[slot];
@@ -199,6 +201,7 @@ Aggregator::Way Aggregator::change_way(const Sample& sample, int64_t time_ms, co
                                        Passed& passed) {
   if (const int64_t switch_ms = time_of_switch(sample); switch_ms != never)
     return {pass_at_switch(sample, switch_ms, passed), std::max(switch_ms, sample.timestamp_ms)};
+  if (may_arrive(scrape)) end_pushed_place(sample, scrape);
   const int64_t begins_ms = end_former_place(*sample.series, time_ms, passed);
   if (!find(*sample.series).is_passed) return {{}, begins_ms};
   return {may_arrive(scrape) ? pass_after_arrival(sample, scrape) : sample.timestamp_ms, begins_ms};

@@ -138,7 +138,8 @@ struct Progress {
   // Returns the earliest time that the next point may have.
   int64_t next_ms() const { return std::max(sent_ms + 1, first_point_ms); }
 
-  int64_t sent_ms = never;  // The timestamp of the last value or staleness marker.
+  int64_t sent_ms = never;       // The timestamp of the last value or staleness marker.
+  int64_t left_open_ms = never;  // The last point of a gauge's failed owner. It isn't stored.
   // While the last value is that of a stop (see Closing), this is the timestamp before it. What was
   // counted after that time isn't late.
   int64_t before_stop_ms = never;

@@ -122,7 +122,20 @@ void Table::offer_type(Group& group, const RecordHead& head, int64_t now_ms) {
 
 void Table::set_rules(std::vector<RulePointer> rules) {
   rules_ = RuleIndex(std::move(rules));
-  for (Group& group : groups_) group.is_rule_matched = false;
+  for (Group& group : groups_) {
+    group.is_rule_matched = false;
+    end_if_abandoned(group);
+  }
+}
+
+// Without the rule, nothing may come that ends the sum which a failed owner has left open.
+void Table::end_if_abandoned(Group& group) {
+  Progress& progress = group.progress;
+  if (progress.left_open_ms == never || progress.sent_ms != never ||
+      rules_.with_key(group.head.rule_key))
+    return;
+  progress.sent_ms = std::max(progress.left_open_ms + 1, reloaded_ms_);
+  for (const SeriesRef& series : group.outputs) ended_.push_back({series, progress.sent_ms});
 }
 
 void Table::set_timing(const Timing& timing, int64_t now_ms) {
@@ -264,12 +277,8 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   const Progress& theirs = *record.progress;
   group.has_lost_owner = theirs.is_copy && !group.has_state;
   if (theirs.is_copy && !needs_copy(group, theirs)) {
-    // The failed owner has left its sum open, and without the rule nothing may come that ends it.
-    if (!group.is_total() && theirs.is_open && group.progress.sent_ms == never &&
-        !rules_.with_key(record.head.rule_key)) {
-      for (const SeriesRef& series : group.outputs) ended_.push_back({series, theirs.sent_ms + 1});
-      group.progress.sent_ms = theirs.sent_ms + 1;
-    }
+    if (!group.is_total() && theirs.is_open) group.progress.left_open_ms = theirs.sent_ms;
+    end_if_abandoned(group);
     return true;
   }
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
@@ -416,6 +425,8 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     const bool has_unsent = group.is_total() && !progress.windows.empty() &&
                             progress.windows.back().end_ms >= progress.next_ms();
     if (!group.result || group.inputs > 0 || progress.is_open || has_unsent) continue;
+    if (room == Room::enough && progress.left_open_ms > int64_t{now_s} * 1000 - lookback_ms)
+      continue;
     // A slow scrape could otherwise begin it again before its marker, which backends refuse.
     if (room == Room::enough && progress.sent_ms > int64_t{now_s} * 1000 - timing_.delay_max_ms)
       continue;

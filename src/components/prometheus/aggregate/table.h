@@ -166,6 +166,7 @@ class Table {
   const Timing& timing() const { return timing_; }
   // Decides from now on which groups are here.
   void place_groups(OwnerTest is_here, int64_t now_ms);
+  bool is_in_cluster() const { return placed_ms_ != 0; }
   // Gives all outputs the label `alloy_node`, or removes it if the name is empty.
   void set_node_label(std::string name);
 
@@ -362,6 +363,7 @@ class Table {
   GroupNumber find_group(uint64_t hash) const;
   void set_rule(Group& group, RulePointer rule);
   void name_outputs(Group& group);
+  void end_if_abandoned(Group& group);
   void adopt_input(const Record& record, const Record::Input& input, int64_t now_ms);
   void remove_input(InputNumber number, uint32_t now_s);
   void note_delivered(const Group& group, int64_t time_ms, uint32_t now_s);

@@ -1,4 +1,4 @@
-// Finds out where the gauges of a target have been on a member with other rules.
+// Finds out where gauges that come from another member have been under other rules.
 #include "components/prometheus/aggregate/aggregator.h"
 
 namespace alloy::prometheus::aggregate {
@@ -42,29 +42,54 @@ void Aggregator::end_other_place(const Series& series, const Scrape& scrape) {
   store_.labels_of(series, labels_);
   for (const IndexedRules& other : other_rules_) {
     const RulePointer rule = other.index.first_match(labels_);
-    if (!rule || !rule->keeps_name) continue;
-    const Kind kinds[] = {rule->kind, labelled_kind(labels_), declared_kind(series),
-                          guess_kind(labels_)};
-    if (*std::ranges::find_if(kinds, [](Kind kind) { return kind != Kind::unknown; }) !=
-        Kind::gauge)
-      continue;
-    result_.reset(labels_);
-    rule->reduce(result_);
-    const SeriesRef result = store_.intern(result_.labels());
-    if (result.get() == &series) continue;
-    const RecordHead head{
-        .owner_key = histogram_hash(result_.labels()), .rule_key = rule->key, .is_shared = true};
-    writer_.begin(head, *result, rule.get());
-    writer_.add_input(stable_hash(labels_, stable_hash(result_.labels())),
-                      {.time_ms = switch_ms,
-                       .value = stale_marker(),
-                       .arrived_s = static_cast<uint32_t>(now_ms_ / 1000),
-                       .has_ended = has_notice && !regroups(other.index, *rule, table_.rules()),
-                       .is_start = true},
-                      nullptr);
-    writer_.end(for_others_);
-    arrivals_[series.slot()] = {store_.share(series), switch_ms, switch_ms + 2 * scrape.step_ms};
+    if (!rule) continue;
+    const bool is_known_ahead = has_notice && !regroups(other.index, *rule, table_.rules());
+    if (end_in_result_of(*rule, series, {.time_ms = switch_ms, .has_ended = is_known_ahead}))
+      arrivals_[series.slot()] = {store_.share(series), switch_ms, switch_ms + 2 * scrape.step_ms};
   }
+}
+
+// A gauge that has been pushed to another node has no former place here, and that node may have
+// failed or restarted before it could end its own.
+void Aggregator::end_pushed_place(const Sample& sample, const Scrape& scrape) {
+  const Series& series = *sample.series;
+  const auto* const previous_ms = scrape.facts.previous_push_ms;
+  if (previous_ms == nullptr || (*previous_ms)(sent_series(series)) != never) return;
+  const auto end_by = [&](const RuleIndex& rules) {
+    mutex_.assume_held();
+    store_.labels_of(series, labels_);
+    const RulePointer rule = rules.first_match(labels_);
+    take_replica_label();
+    // The sender may be repeating a sample that the other node has counted.
+    if (rule) end_in_result_of(*rule, series, {.time_ms = sample.timestamp_ms + 1});
+  };
+  if (former_place(series).generation == series.generation()) return;
+  end_by(former_rules_);
+  for (const IndexedRules& other : other_rules_) end_by(other.index);
+}
+
+// `labels_` must be those of the series. Returns false if it is no gauge that has left such a sum.
+bool Aggregator::end_in_result_of(const Rule& rule, const Series& series, Reading marker) {
+  const Kind kinds[] = {rule.kind, labelled_kind(labels_), declared_kind(series),
+                        guess_kind(labels_)};
+  if (!rule.keeps_name ||
+      *std::ranges::find_if(kinds, [](Kind kind) { return kind != Kind::unknown; }) != Kind::gauge)
+    return false;
+  result_.reset(labels_);
+  rule.reduce(result_);
+  const uint64_t id = stable_hash(labels_, stable_hash(result_.labels()));
+  const SeriesRef result = store_.intern(result_.labels());
+  if (result.get() == &series || table_.input(places_[series.slot()].input).id == id) return false;
+  const RecordHead head{.owner_key = histogram_hash(result_.labels()),
+                        .rule_key = rule.key,
+                        .is_shared = current_batch_facts().is_shared};
+  marker.value = stale_marker();
+  marker.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
+  marker.is_start = true;
+  writer_.begin(head, *result, &rule);
+  writer_.add_input(id, marker, nullptr);
+  writer_.end(for_others_);
+  return true;
 }
 
 Aggregator::PassTime Aggregator::pass_after_arrival(Sample sample, const Scrape& scrape) {

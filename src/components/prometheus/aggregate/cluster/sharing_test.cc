@@ -206,6 +206,41 @@ TEST_CASE_FIXTURE(Fixture, "a failed node's sums of gauges end, though their rul
     CHECK(network.ended.contains(fmt::format("g,job={}", job)));
 }
 
+TEST_CASE_FIXTURE(Fixture, "sums of pushed gauges end if a node fails and their rule is removed") {
+  int removed_s = 0;
+  SUBCASE("before the gauges have come to another node") { removed_s = 20; }
+  SUBCASE("before their new owner has sent them") { removed_s = 25; }
+  const std::string config = std::string(sharing_config) + std::string(sharing_rule);
+  for (AggregateNode& node : nodes)
+    REQUIRE(node.harness.update(config + "\nrule {\nmatch = \"g\"\nby = [\"job\"]\n}\n"));
+  std::vector<SeriesRef> kept;
+  for (int second = 0; second < 45; ++second, pass(1)) {
+    if (second == 20) {
+      set_unreachable({"c"});
+      kept.clear();
+      nodes.pop_back();
+    }
+    if (second == 23) set_members({"a", "b"});
+    for (AggregateNode& node : nodes)
+      if (second == removed_s) REQUIRE(node.harness.update(config));
+    const int64_t time_ms = began_ms + age() / 1ms;
+    const BatchFacts::PreviousTime previous = [&](const Series&) {
+      return second % 20 == 0 && second < 40 ? INT64_MIN : time_ms - 1000;
+    };
+    const BatchTargetScope scope(nullptr, nullptr, {.previous_push_ms = &previous});
+    AggregateNode& node = nodes.back();
+    for (size_t job = 0; job < jobs; ++job) {
+      const std::string name = fmt::format("g,job={},pod=p", job);
+      kept.push_back(series_named(node.store, name));
+      CHECK(sample_text::send(*receiver_of(node.harness), node.store, time_ms, {{name, 1}}));
+    }
+  }
+  const MutexLock lock(network.mutex);
+  for (size_t job = 0; job < jobs; ++job)
+    CHECK_MESSAGE(network.ended.contains(fmt::format("g,job={}", job)), job);
+  CHECK(network.refused == 0);
+}
+
 TEST_CASE_FIXTURE(Fixture, "a node sends nothing in a split that only the other side has noticed") {
   set_unreachable({"c"});
   pass(25);
