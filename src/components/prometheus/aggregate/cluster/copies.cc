@@ -38,8 +38,7 @@ std::string CopyPart::encode() const {
 }
 
 void Copies::take(CopyPart part, int64_t now_ms, std::vector<std::string>& released) {
-  size_t bytes = part.records.size();
-  for (const auto& [owner, copy] : copies_) bytes += copy.records.size();
+  const bool fits = has_room_for(part);
   if (auto known = copies_.extract(part.owner)) {
     CopyPart& copy = known.mapped();
     // Either a message was overtaken or a clock was set back, so the newer one isn't known.
@@ -51,22 +50,43 @@ void Copies::take(CopyPart part, int64_t now_ms, std::vector<std::string>& relea
       part = std::move(copy);
     }
   }
-  if (part.expires_ms == 0 || part.written_ms < dropped_ms_ || bytes > copied_bytes_max) return;
+  if (part.expires_ms == 0 || part.written_ms < dropped_ms_ || !fits) return;
   CopyPart& place = copies_[part.owner];
   place = std::move(part);
 }
 
-void Copies::follow(const std::vector<std::string>& owners, int64_t now_ms,
-                    std::vector<std::string>& released) {
+void Copies::extend(const CopyPart& part) {
+  const auto known = copies_.find(part.owner);
+  if (known == copies_.end() || known->second.life != part.life ||
+      known->second.written_ms != part.written_ms || !has_room_for(part))
+    return;
+  known->second.records += part.records;
+  owners_.clear();  // The other node may not have known of a newcomer.
+}
+
+bool Copies::has_room_for(const CopyPart& part) const {
+  size_t bytes = part.records.size();
+  for (const auto& [owner, copy] : copies_) bytes += copy.records.size();
+  return bytes <= copied_bytes_max;
+}
+
+void Copies::follow(const Owners& owners, int64_t now_ms, std::vector<std::string>& released) {
   std::erase_if(copies_, [&](const auto& entry) {
     if (now_ms >= entry.second.expires_ms) return true;
-    if (std::ranges::binary_search(owners, entry.first)) return false;
+    if (std::ranges::binary_search(owners.names(), entry.first)) return false;
     released.push_back(entry.second.records);
     return true;
   });
-  // A newcomer takes over some totals, and goes on with them without replacing these copies.
-  if (!std::ranges::includes(owners_, owners)) copies_.clear();
-  owners_ = owners;
+  if (std::ranges::includes(std::exchange(owners_, owners.names()), owners.names())) return;
+  // A newcomer takes over some totals, and goes on with them without replacing their copies.
+  for (auto& [node, copy] : copies_) {
+    std::string kept;
+    const auto read = read_records(copy.records, [&](const Record& record, std::string_view bytes) {
+      const std::string* owner = owners.other_owner(record.head.owner_key);
+      if (owner != nullptr && *owner == copy.owner) kept += bytes;
+    });
+    copy.records = read ? std::move(kept) : std::string();
+  }
 }
 
 void Copies::drop_all(int64_t now_ms) {

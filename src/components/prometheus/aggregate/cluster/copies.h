@@ -8,9 +8,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/error.h"
+#include "components/prometheus/aggregate/cluster/owners.h"
 
 namespace alloy::prometheus::aggregate {
 
@@ -31,13 +33,17 @@ struct CopyPart {
 class Copies {
  public:
   void take(CopyPart part, int64_t now_ms, std::vector<std::string>& released);
-  // Releases the copies of the nodes that own nothing any more. The names are sorted.
-  void follow(const std::vector<std::string>& owners, int64_t now_ms,
-              std::vector<std::string>& released);
+  // Takes a part from a node that leaves. Only an equally old copy here shows that it is valid.
+  void extend(const CopyPart& part);
+  // Releases the copies of the nodes that own nothing any more.
+  void follow(const Owners& owners, int64_t now_ms, std::vector<std::string>& released);
+  std::map<std::string, CopyPart> take_all() { return std::exchange(copies_, {}); }
   // Also drops those that are still on their way.
   void drop_all(int64_t now_ms);
 
  private:
+  bool has_room_for(const CopyPart& part) const;
+
   std::map<std::string, CopyPart> copies_;
   std::vector<std::string> owners_;
   int64_t dropped_ms_ = 0;

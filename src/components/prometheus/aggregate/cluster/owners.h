@@ -1,6 +1,7 @@
 // Says which node of a cluster owns a result, and whether this node may already count it.
 #pragma once
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,6 +22,7 @@ class Owners {
   const std::set<std::string>& unconfirmed() const { return unconfirmed_; }
   void confirm(const std::string& node) { unconfirmed_.erase(node); }
   const std::vector<std::string>& names() const { return ring_.names(); }
+  bool includes_self() const { return std::ranges::binary_search(names(), self_); }
   // It is equal on nodes that agree about the owners.
   uint64_t key() const;
   // Returns the owners after this node has left.

@@ -4,37 +4,17 @@
 
 #include "base/contains.h"
 #include "component/singleton_host.h"
+#include "components/prometheus/aggregate/cluster/messages.h"
 #include "services/cluster/cluster_service.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration round_interval = 500ms;
-// After a longer pause, the others may have taken this node for dead.
-constexpr Duration pause_max = 10s;
 // A node that is cut off stays silent for two of the default intervals at which nodes join again.
 constexpr Duration silence_time = 2min;
-constexpr size_t message_bytes_usual = 4 << 20;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
-
-// A full message ends only where the next histogram begins, so that none is counted in halves.
-class Messages {
- public:
-  void add(const Record& record, std::string_view bytes) {
-    const size_t size = texts_.empty() ? 0 : texts_.back().size();
-    const bool is_full = (size > message_bytes_usual && record.head.owner_key != last_key_) ||
-                         size + bytes.size() > ClusterCalls::message_bytes_max / 2;
-    if (texts_.empty() || is_full) texts_.emplace_back();
-    texts_.back() += bytes;
-    last_key_ = record.head.owner_key;
-  }
-  std::deque<std::string> take() { return std::move(texts_); }
-
- private:
-  std::deque<std::string> texts_;
-  uint64_t last_key_ = 0;
-};
 
 size_t bytes_of(const std::deque<std::string>& texts) {
   size_t bytes = 0;
@@ -48,6 +28,7 @@ size_t bytes_of(const std::deque<std::string>& texts) {
 struct Sharing::Round {
   int64_t now_s = 0;
   size_t excess_bytes = 0;
+  const std::string* stand_in = nullptr;
   bool keeps_samples = false;
   std::string own_totals = {};
   std::string own_samples = {};
@@ -107,6 +88,9 @@ Task<> Sharing::run(StopToken stop) {
                        [this](std::string_view node) { return confirm_handover(node); }));
       serving.push_back(calls_.serve(id + std::string(copy_suffix),
                                      [this](std::string_view text) { return take_copy(text); }));
+      serving.push_back(
+          calls_.serve(id + std::string(left_copy_suffix),
+                       [this](std::string_view text) { return take_left_copy(text); }));
     }
     // The rules may have changed, or another component may have served this id and ended.
     as_twin =
@@ -121,6 +105,7 @@ Task<> Sharing::run(StopToken stop) {
     if (mode_ == Mode::clustered) watch_workers(calling);
     distribute(calling);
   }
+  leave_copies(calling);
   co_await calling.join();
 }
 
@@ -285,19 +270,6 @@ Task<> Sharing::send_copy(std::string node, Deposit* deposit) {
   unsure_until_ms_.erase(node);
 }
 
-Task<> Sharing::leave() {
-  TaskGroup sending(component_.strand, TaskGroup::Strands::shared);
-  notice_pause();
-  follow_cluster();
-  // A node that stops together with its peers may wrongly take itself for the last one.
-  has_left_peers_ = component_.clock.steady() < peers_seen_ + pause_max;
-  set_owners(owners_.without_self());
-  distribute(sending);
-  co_await sending.join();
-  set_owners({});
-  distribute(sending);
-}
-
 std::shared_ptr<const std::vector<uint64_t>> Sharing::followed() const {
   const auto* const host = dynamic_cast<const SingletonHost*>(&component_.host);
   return host != nullptr ? host->followed_singletons() : nullptr;
@@ -376,6 +348,8 @@ Result<> Sharing::take_copy(std::string_view message) {
 void Sharing::set_owners(Owners owners) {
   owners_ = std::move(owners);
   heirs_.reset();
+  std::erase_if(failed_nodes_,
+                [this](const auto& node) { return !contains(owners_.names(), node); });
   waiting_.push_front(aggregator_.place_groups(
       [owners = owners_, is_held = is_held_](uint64_t key) {
         return !is_held && owners.is_settled(key);
@@ -387,7 +361,7 @@ void Sharing::distribute(TaskGroup& sending) {
   {
     const MutexLock lock(mutex_);
     if (owners_.names().empty()) copies_.drop_all(now_ms());  // Their owners go on without us.
-    copies_.follow(owners_.names(), now_ms(), received_);
+    copies_.follow(owners_, now_ms(), received_);
     std::erase_if(handed_over_, [this](const std::string& node) {
       return !std::ranges::binary_search(owners_.names(), node);
     });
@@ -396,7 +370,8 @@ void Sharing::distribute(TaskGroup& sending) {
   waiting_.push_back(aggregator_.take_samples_for_others());
 
   Round round{.now_s = now_ms() / 1000,
-              .excess_bytes = std::max(bytes_of(waiting_), waiting_bytes_max) - waiting_bytes_max};
+              .excess_bytes = std::max(bytes_of(waiting_), waiting_bytes_max) - waiting_bytes_max,
+              .stand_in = owners_.includes_self() ? nullptr : stand_in_for("")};
   const auto visit = [&](const Record& record, std::string_view bytes) {
     route(record, bytes, round);
   };
@@ -418,6 +393,10 @@ void Sharing::distribute(TaskGroup& sending) {
     if (cut_off_since_ && !std::ranges::binary_search(cut_off_nodes_, node)) continue;
     if (!round.nodes_with_arrears.contains(node)) handed_over.insert(node);
   }
+  // A node that has failed gets an empty message first. Records that are in a call without an
+  // answer would reach the next owner too late.
+  for (const std::string& node : failed_nodes_)
+    if (!busy_nodes_.contains(node) && round.stand_in == nullptr) round.leaving[node].add({}, "");
   for (auto& [node, messages] : round.leaving) {
     busy_nodes_[node] = round.nodes_with_arrears.contains(node);
     sending.spawn(send(node, messages.take()));
@@ -451,7 +430,9 @@ void Sharing::route(const Record& record, std::string_view bytes, Round& round) 
     dropped_.add(static_cast<double>(record.inputs.size()));
   } else {
     if (owner == nullptr) round.keeps_samples = true;
-    const bool must_wait = owner == nullptr || busy_nodes_.contains(*owner);
+    // A node that leaves can't wait for the owner.
+    if (owner != nullptr && round.stand_in != nullptr && is_slow(*owner)) owner = round.stand_in;
+    const bool must_wait = owner == nullptr || is_slow(*owner);
     (must_wait ? round.staying : round.leaving[*owner]).add(record, bytes);
   }
 }
@@ -467,6 +448,8 @@ Task<> Sharing::send(std::string node, std::deque<std::string> messages) {
     }
     sent_bytes_.add(static_cast<double>(messages.front().size()));
   }
+  if (messages.empty()) failed_nodes_.erase(node);
+  if (!messages.empty()) failed_nodes_.insert(node);
   for (; !messages.empty(); messages.pop_back()) waiting_.push_front(std::move(messages.back()));
   busy_nodes_.erase(node);
 }

@@ -71,14 +71,24 @@ class Sharing {
  private:
   struct Round;
   struct Deposit;
+  // After a longer pause, the others may have taken this node for dead.
+  static constexpr Duration pause_max = 10s;
   // This is longer than a handover and one call without an answer.
   static constexpr Duration healthy_wait_max = 20s;
   static constexpr std::string_view handover_suffix = "/handover";
   static constexpr std::string_view copy_suffix = "/copy";
+  static constexpr std::string_view left_copy_suffix = "/left-copy";
 
   Result<> take(std::string_view message);
   Result<> confirm_handover(std::string_view node);
   Result<> take_copy(std::string_view message);
+  Result<> take_left_copy(std::string_view message);
+  void leave_copies(TaskGroup& calling);
+  Task<> leave_copy(CopyPart copy);
+  bool is_slow(const std::string& node) const {
+    return busy_nodes_.contains(node) || failed_nodes_.contains(node);
+  }
+  const std::string* stand_in_for(const std::string& node) const;
   Result<> confirm_twin(std::string_view node);
   Deposit divide_state(std::string_view state);
   Task<> send_copy(std::string node, Deposit* deposit);
@@ -132,6 +142,7 @@ class Sharing {
   std::vector<std::string> cut_off_nodes_;  // These have been on this side since the split.
   std::deque<std::string> waiting_;         // Rows of records, the oldest first.
   std::map<std::string, bool> busy_nodes_;  // The value says whether the node is getting arrears.
+  std::set<std::string> failed_nodes_;      // These haven't taken the last records for them.
   std::set<std::string> asked_nodes_;
   std::set<std::string> watched_nodes_;  // A call of ask_for_answer() is under way.
   std::map<std::string, SteadyTime> unanswered_since_;

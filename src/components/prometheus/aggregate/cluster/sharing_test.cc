@@ -401,4 +401,26 @@ TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with it
   CHECK(network.refused == 0);
 }
 
+TEST_CASE_FIXTURE(Fixture, "totals go on if a node restarts while another one doesn't answer") {
+  AggregateNode& sleeper = nodes.back();
+  sleeper.is_paused = true;
+  set_unreachable({"c"});
+  pass(2);
+  for (const char* name : {"a", "b"}) set_ring(name, {"b", "c"});
+  nodes.front().scrapes = false;
+  pass(1);
+  nodes.pop_front();
+  pass(3);
+  nodes.emplace_front(network, "a", age()).pass(0s);
+  set_members({"a", "b", "c"});
+  pass(14);
+  SUBCASE("that one is taken for dead") { set_members({"a", "b"}); }
+  SUBCASE("that one wakes") {
+    sleeper.is_paused = false;
+    set_unreachable({});
+    sleeper.pass(20s);
+  }
+  check_totals();
+}
+
 }  // namespace alloy::prometheus::aggregate::on_nodes
