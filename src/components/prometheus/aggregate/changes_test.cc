@@ -235,4 +235,42 @@ TEST_CASE("a total with the labels of its one counter shows its resets, until an
   for (const double rate : rates_of(history)) CHECK(rate == doctest::Approx(1));
 }
 
+TEST_CASE("a sum of pushed gauges that has been sent doesn't begin to wait for its type") {
+  Bench bench(10s);
+  bench.pass(200, [&](int second) {
+    // The stored results of an earlier release don't say when their type was due.
+    if (second == 100) bench.start();
+    const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = second >= 100});
+    if (second % 5 == 0) bench.push({{"g,pod=a", second}});
+    if (second > 30) REQUIRE(bench.backend->histories.at("g").back().value >= second - 25);
+  });
+}
+
+TEST_CASE("a pushed gauge that rises loses no point while it waits for its type") {
+  Bench bench(10s);
+  std::function<void()> event = [] {};
+  SUBCASE("nothing happens") {}
+  SUBCASE("a restart") {
+    event = [&] {
+      bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+      bench.start();
+    };
+  }
+  SUBCASE("its rule is removed") {
+    event = [&] {
+      bench.selector = "other";
+      bench.configure();
+    };
+  }
+  const int64_t begin_ms = bench.now_ms();
+  const SeriesRef kept = sample_text::series_named(bench.store, "g,pod=a");
+  bench.pass(200, [&](int second) {
+    if (second == 52) event();
+    const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+    if (second % 5 == 0) bench.push({{"g,pod=a", second}});
+  });
+  for (int64_t second = 10; second < 180; second += 10)
+    CHECK(bench.backend->gauges_at(begin_ms + second * 1000) == static_cast<double>(second));
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench

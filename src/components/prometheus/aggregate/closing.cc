@@ -225,7 +225,7 @@ class Closer {
   // In a sum of counters that are taken for gauges, each one that comes or goes is a spike.
   bool awaits_type(const Group& group, const InputSummary& inputs) const {
     return table_.may_get_type(group, now_ms_) && !group.is_total() && !group.is_unchanged() &&
-           inputs.is_waiting() && group.rises > 4 * group.falls;
+           !group.progress.is_open && inputs.is_waiting() && group.rises > 4 * group.falls;
   }
 
   // Gauges that go raw are sent ahead of their switch. A query would add the last point of their
