@@ -273,4 +273,25 @@ TEST_CASE("a pushed gauge that rises loses no point while it waits for its type"
     CHECK(bench.backend->gauges_at(begin_ms + second * 1000) == static_cast<double>(second));
 }
 
+TEST_CASE("a failed owner's result gets no marker if its series goes on under the same labels") {
+  Bench bench(10s);
+  bench.selector = "g";
+  bench.configure();
+  const SeriesRef kept = sample_text::series_named(bench.store, "g,job=a");
+  const auto push = [&](int) { bench.push({{"g,job=a", 1}}); };
+  bench.pass(32, push);
+  std::string copy;
+  REQUIRE(read_records(std::exchange(bench.disk, {}), [&](const Record&, std::string_view bytes) {
+    copy += marked_as_copy(bytes);
+  }));
+  bench.start();
+  bench.aggregator->take_records(copy);
+  bench.pass(2, push);
+  bench.selector = "other";
+  bench.configure();
+  bench.clock.advance(1s);
+  bench.pass(30, push);
+  for (const auto& [time_ms, value] : bench.backend->histories.at("g,job=a")) CHECK(value == 1);
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench

@@ -129,9 +129,10 @@ void Table::set_rules(std::vector<RulePointer> rules) {
 }
 
 // Without the rule, nothing may come that ends the sum which a failed owner has left open.
+// A series with the labels of the sum goes on raw, so a marker would be out of order.
 void Table::end_if_abandoned(Group& group) {
   Progress& progress = group.progress;
-  if (progress.left_open_ms == never || progress.sent_ms != never ||
+  if (progress.left_open_ms == never || progress.sent_ms != never || group.is_own_input ||
       rules_.with_key(group.head.rule_key))
     return;
   progress.sent_ms = std::max(progress.left_open_ms + 1, reloaded_ms_);
@@ -277,7 +278,8 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   const Progress& theirs = *record.progress;
   group.has_lost_owner = theirs.is_copy && !group.has_state;
   if (theirs.is_copy && !needs_copy(group, theirs)) {
-    if (!group.is_total() && theirs.is_open) group.progress.left_open_ms = theirs.sent_ms;
+    if (!group.is_total() && theirs.is_open && !theirs.is_own)
+      group.progress.left_open_ms = theirs.sent_ms;
     end_if_abandoned(group);
     return true;
   }
