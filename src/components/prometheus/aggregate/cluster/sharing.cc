@@ -449,7 +449,7 @@ Task<> Sharing::send(std::string node, std::deque<std::string> messages) {
     sent_bytes_.add(static_cast<double>(messages.front().size()));
   }
   if (messages.empty()) failed_nodes_.erase(node);
-  if (!messages.empty()) failed_nodes_.insert(node);
+  if (!messages.empty() && contains(owners_.names(), node)) failed_nodes_.insert(node);
   for (; !messages.empty(); messages.pop_back()) waiting_.push_front(std::move(messages.back()));
   busy_nodes_.erase(node);
 }
