@@ -145,8 +145,8 @@ void Table::restart_if_silent(InputNumber number, const Reading& sample) {
   if (is_silent(number, sample)) group_of(number).progress.must_restart = true;
 }
 
-// A reload or a restart may have led the series to a result that doesn't know its senders yet.
-// Samples that have waited for a new owner in a cluster come together.
+// Tells whether a pushed sample is late soon after a reload or a start, when its result may not
+// know all of its senders yet. Samples that have only waited for a new owner don't count as late.
 bool Table::is_backlog_after_change(const Reading& sample) const {
   const int64_t arrived_ms = int64_t{sample.arrived_s} * 1000;
   return !sample.is_scraped && !sample.is_first &&
@@ -260,6 +260,7 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   return counted;
 }
 
+// Notes when the first series of a result is back after an outage, so that the others are awaited.
 // After an edit of its rule, a marker is all that a sender brings to its former result.
 void Table::note_return(InputNumber number, const Reading& sample) {
   const Reading& last = inputs_[number].reading;

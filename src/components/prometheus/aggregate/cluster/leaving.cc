@@ -11,7 +11,8 @@ Task<> Sharing::leave() {
   // A node that stops together with its peers may wrongly take itself for the last one.
   has_left_peers_ = component_.clock.steady() < peers_seen_ + pause_max;
   set_owners(owners_.without_self());
-  if (stand_in_for("") == nullptr) failed_nodes_.clear();  // This is their last chance.
+  // If all other nodes have failed, each is tried once more.
+  if (stand_in_for("") == nullptr) failed_nodes_.clear();
   distribute(sending);
   co_await sending.join();
   if (!waiting_.empty() && stand_in_for("") != nullptr) {
@@ -22,8 +23,8 @@ Task<> Sharing::leave() {
   distribute(sending);
 }
 
-// Returns another owner that takes records, at best an idle one, or null. It passes on what isn't
-// its own.
+// Returns an owner that hasn't failed and is neither this node nor `node`, or null. One without a
+// pending call is preferred. A stand-in passes the records that it gets on to their owners.
 const std::string* Sharing::stand_in_for(const std::string& node) const {
   const std::string self = cluster_.view()->self;
   const std::string* found = nullptr;

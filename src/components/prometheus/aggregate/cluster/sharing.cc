@@ -393,8 +393,8 @@ void Sharing::distribute(TaskGroup& sending) {
     if (cut_off_since_ && !std::ranges::binary_search(cut_off_nodes_, node)) continue;
     if (!round.nodes_with_arrears.contains(node)) handed_over.insert(node);
   }
-  // A node that has failed gets an empty message first. Records that are in a call without an
-  // answer would reach the next owner too late.
+  // A node that has failed only gets records again once it has taken an empty message. If it is
+  // dead, they would be stuck in the call until its timeout, and reach the next owner too late.
   for (const std::string& node : failed_nodes_)
     if (!busy_nodes_.contains(node) && round.stand_in == nullptr) round.leaving[node].add({}, "");
   for (auto& [node, messages] : round.leaving) {
