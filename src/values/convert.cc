@@ -41,17 +41,17 @@ std::optional<Number> parse_number(const std::string& text) {
   return parse_whole<uint64_t>(text, &Number::unsigned_integer);
 }
 
+const Bytes* bytes_in(const Value& value) {
+  return value.is_array() ? dynamic_cast<const Bytes*>(value.as_array().get()) : nullptr;
+}
+
 }  // namespace
 
 Converted<std::string> to_text(const Value& value) {
   if (value.is_string()) return value.as_string();
   if (value.is_null()) return std::string();
   if (value.is_number()) return value.as_number().to_string();
-  if (value.is_array()) {
-    if (const auto* bytes = dynamic_cast<const Bytes*>(value.as_array().get())) {
-      return bytes->bytes();
-    }
-  }
+  if (const Bytes* bytes = bytes_in(value)) return bytes->bytes();
   if (const SecretText* secret = value.secret()) {
     if (!secret->is_secret()) return secret->text();
     return std::unexpected(ValueError::failed(value, "secrets may not be converted into strings"));
@@ -91,6 +91,7 @@ Converted<ObjectPointer> to_object(const Value& value) {
 Converted<Secret> to_secret(const Value& value) {
   if (value.is_string()) return Secret{value.as_string()};
   if (value.is_null()) return Secret{};
+  if (const Bytes* bytes = bytes_in(value)) return Secret{bytes->bytes()};
   if (const SecretText* secret = value.secret()) return Secret{secret->text()};
   return wrong_type(value, ValueType::capsule);
 }
@@ -98,6 +99,7 @@ Converted<Secret> to_secret(const Value& value) {
 Converted<OptionalSecret> to_optional_secret(const Value& value) {
   if (value.is_string()) return OptionalSecret{value.as_string(), false};
   if (value.is_null()) return OptionalSecret{};
+  if (const Bytes* bytes = bytes_in(value)) return OptionalSecret{bytes->bytes(), false};
   if (const SecretText* secret = value.secret()) {
     return OptionalSecret{secret->text(), secret->is_secret()};
   }

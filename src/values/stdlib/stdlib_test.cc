@@ -55,6 +55,7 @@ TEST_CASE("base64 round trips, and its bytes are text where text is wanted") {
   CHECK(result_of("encoding.to_base64(\"hello\")") == "\"aGVsbG8=\"");
   CHECK(result_of("encoding.from_base64(\"aGk=\")") == "[104, 105]");
   CHECK(result_of("string.to_upper(encoding.from_base64(\"aG\\nk=\"))") == "\"HI\"");
+  CHECK(result_of("to_secret(encoding.from_base64(\"aGk=\")) == \"hi\"") == "true");
   CHECK(result_of("encoding.from_URLbase64(encoding.to_URLbase64(\"\\xfb\\xff\"))") ==
         "[251, 255]");
   CHECK(result_of("encoding.from_base64(\"YQ\")") ==
