@@ -84,7 +84,10 @@ Value duration_value(Duration duration) { return Value::string(format_duration(d
 void SourceReader::mistake(size_t line, std::string what) {
   // Parts that several components share are read several times.
   const auto same_line = std::ranges::equal_range(errors_, line, {}, &SourceError::first);
-  if (std::ranges::find(same_line, what, &SourceError::second) == same_line.end())
+  // A whole file can be one line, and comparing all its mistakes would take quadratic time.
+  constexpr size_t compared_max = 1000;
+  if (same_line.size() > compared_max ||
+      std::ranges::find(same_line, what, &SourceError::second) == same_line.end())
     errors_.emplace(same_line.end(), line, std::move(what));
 }
 

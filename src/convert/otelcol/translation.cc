@@ -1,6 +1,7 @@
 #include "convert/otelcol/translation.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -146,11 +147,12 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
 
 std::vector<std::string> Translation::describe_all(Severity severity) const {
   std::vector<std::string> texts;
+  std::set<std::string> seen;
   for (const Diagnostic& each : sources_.diagnostics.all()) {
     if (each.severity != severity) continue;
     std::string text = sources_.describe(each.line, each.summary);
     // Each pipeline has its own copy of a processor, with the same errors.
-    if (!contains(texts, text)) texts.push_back(std::move(text));
+    if (seen.insert(text).second) texts.push_back(std::move(text));
   }
   return texts;
 }
