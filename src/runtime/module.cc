@@ -244,9 +244,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
       if (is_late && (order.changes[index] || is_waiting(*member.node)))
         member.node->set_left_behind(true);
       // Each instance of a declare repeats all its mistakes.
-      syntax::Diagnostics found;
-      report(member, outcome.error(), found);
-      failures[place].merge(std::move(found), std::max(diagnostics_left, size_t{1}));
+      failures[place].merge(errors_of(member, outcome.error()), std::max(diagnostics_left, 1UZ));
       diagnostics_left -= std::min(diagnostics_left, failures[place].size());
       *may_pass = *may_pass || outcome.error().may_pass;
       logger.error("failed to evaluate config",
@@ -459,16 +457,14 @@ bool Module::is_waiting(const Node& node) const {
 }
 
 // Components and services report an error's location; config blocks put it into their message.
-void Module::report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const {
+syntax::Diagnostics Module::errors_of(const Member& member, const Failure& failure) const {
   // A waiting node reports no error, because the node that it waits for does.
-  if (is_waiting(*member.node)) return;
+  if (is_waiting(*member.node)) return {};
   const bool shows_place = member.node->kind() != Node::Kind::config_block;
-  if (shows_place && !failure.diagnostics.empty()) {
-    into.merge(failure.diagnostics);
-    return;
-  }
-  into.add_error(member.binding->text.range(),
-                 fmt::format("{}: {}", failure_prefix(member.node->kind()), failure.message));
+  if (shows_place && !failure.diagnostics.empty()) return failure.diagnostics;
+  return syntax::Diagnostics(
+      {.range = member.binding->text.range(),
+       .message = fmt::format("{}: {}", failure_prefix(member.node->kind()), failure.message)});
 }
 
 void Module::publish_exports() {

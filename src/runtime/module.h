@@ -125,7 +125,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Task<Outcome> evaluate_with_lifecycle(Member member, BlockContext context, Extent extent);
   Span start_span(std::string_view name, const TraceContext* parent) const;
   static void end_span(Span span, const Node& node, const Outcome& outcome);
-  void report(const Member& member, const Failure& failure, syntax::Diagnostics& into) const;
+  syntax::Diagnostics errors_of(const Member& member, const Failure& failure) const;
   bool is_waiting(const Node& node) const;
   void log_warnings(const Structure& structure) const;
   void replace_structure(StructurePointer next);

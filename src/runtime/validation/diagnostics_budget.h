@@ -21,7 +21,9 @@ class DiagnosticsBudget {
       bytes_ += sizeof each + each.range.file.size() + each.message.size();
       for (const std::string& note : each.notes) bytes_ += note.size();
     }
-    return budget_.require_bytes(bytes_ * copies);
+    // Those that weren't kept have taken the same time, so they count like the others.
+    const uint64_t usual_bytes = counted_ > 0 ? bytes_ / counted_ : 0;
+    return budget_.require_bytes((bytes_ + usual_bytes * (found_.count() - counted_)) * copies);
   }
 
  private:
