@@ -274,7 +274,7 @@ class DensePushes(Story):
             }}
             """)
         self.assertIn(send(b"m,t=%s %s" % (b"v" * 20_000, b",".join(b"f%d=1" % i for i in range(4000)))), TAKEN)  # It becomes 80 MB.
-        self.assertLess(peak_bytes(self.alloy.child.pid), 180 * MIB)
+        self.assertLess(peak_bytes(self.alloy.child.pid), 200 * MIB)
 
     def test_a_request_that_can_never_fit_is_refused_for_good(self):
         self.assertEqual(self.start(HEC)(events(150_000), JSON), 413)

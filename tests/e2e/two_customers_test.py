@@ -50,6 +50,20 @@ class OnlyTheAddressDiffers(StoreStory):
                              {folder.split("-removed")[0] for folder in self.listed() if "-removed" in folder})
         self.check_arrivals({"b": of_others}, unordered=["b"])
 
+    def test_a_backlog_follows_to_an_address_that_a_writer_has_left_earlier(self):
+        client, trial = Client("api"), Client("api")
+        writer = lambda label, site: block(LOKI, label, endpoint(LOKI, self.backend.url(site)))
+        self.backend.own_status["b"] = 200
+        self.start(trial.receiver(f"{LOKI}.trial") + writer("trial", "b"))
+        trial.send(1, "blue")
+        eventually(lambda: self.backend.taken["b"])
+        self.reload(client.receiver(f"{LOKI}.main") + writer("main", "a"))
+        folder = self.alloy.storage / f"{LOKI}.trial"
+        eventually(lambda: (folder / "unowned").exists() or not folder.exists())
+        client.send(ITEMS)
+        self.reload(client.receiver(f"{LOKI}.main") + writer("main", "b"))
+        self.check_arrivals({"b": trial.acknowledged + client.acknowledged})
+
     def batch(self, client, label, output):
         return client.receiver(f"{BATCH}.{label}") + block(
             BATCH, label, f'timeout = "1h"\noutput {{ traces = [{EXPORTER}.{output}.input] }}')

@@ -36,7 +36,7 @@ struct TextChange {
   // These imports have new content in a mount. The texts in `with_modules` change with a module.
   ModuleContents modules = {};
   std::set<std::string> with_modules = {};
-  // These of them are the text or the path of a module, and have companions, such as its token.
+  // These texts are the content or the path of a module, and change together with other texts.
   std::set<std::string> for_imports = {};
 };
 

@@ -187,20 +187,18 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
 // Another tenant must not get what was counted for the former one, as when two pipelines swap their
 // labels. Returns false while a load may still lead the results back to the former one.
 bool Aggregate::follow_destinations() {
-  const outgoing::OutputIdentity next = aggregator_->sample_destinations();
-  const std::vector present = {outgoing::reader_key_of(next)};
-  if (next.empty() || present.front() == destinations_) return true;
-  const auto is_replaced = [&](const outgoing::DestinationIdentity& former) {
-    return outgoing::has_replacement({outgoing::reader_key_of({former})}, present);
-  };
+  const outgoing::OutputIdentity present = aggregator_->sample_destinations();
+  std::string key = outgoing::reader_key_of(present);
+  if (present.empty() || key == destinations_) return true;
   const outgoing::OutputIdentity former = outgoing::destinations_of_reader(destinations_);
-  if (!former.empty() && std::ranges::all_of(former, is_replaced)) {
+  if (outgoing::find_replaced(former, present) == outgoing::Replaced::all) {
     const auto* const stored = options().services.find<outgoing::StoredData>();
     if (stored != nullptr && stored->is_loading() && moment_ == Moment::running) return false;
-    logger().warn("the totals begin at zero, because the results go to another tenant or account");
+    logger().warn(
+        "this node drops its totals, because the results go to another tenant or account");
     sharing_ ? sharing_->forget_totals() : aggregator_->begin_again("");
   }
-  destinations_ = present.front();
+  destinations_ = std::move(key);
   return true;
 }
 

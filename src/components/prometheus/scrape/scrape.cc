@@ -9,7 +9,6 @@
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/measure_load.h"
 #include "components/shared/outgoing/storage/sample_route.h"
-#include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/share_of_targets.h"
 #include "components/shared/shared_http_clients.h"
@@ -243,7 +242,8 @@ void Scrape::follow_destinations() {
   const uint64_t version = stored->destinations_version();
   const bool is_settled = !stored->is_loading();
   outgoing::OutputIdentity present = route_.destinations();
-  if (outgoing::changes_owner(destinations_, present)) targets_.silence_former_targets();
+  if (outgoing::find_replaced(destinations_, present) != outgoing::Replaced::none)
+    targets_.silence_former_targets();
   if (!is_settled) return;
   destinations_ = std::move(present);
   destinations_version_ = version;

@@ -98,6 +98,7 @@ class TargetLoop {
   };
   void end(Ending ending);
   bool is_handed_over() const;
+  bool is_silent() const;
   // A turn that waits to begin is over.
   void interrupt();
   TargetStatus status() const;
@@ -118,7 +119,6 @@ class TargetLoop {
 
   std::shared_ptr<const Current> current() const;
   bool is_stopped() const { return environment_.stop.stop_requested(); }
-  bool is_silent() const;
   SteadyTime first_scrape_time(const ScrapeTarget& target) const;
   bool is_missed() const;
   WallTime due_time(const ScrapeTarget& target, SteadyTime next) const;

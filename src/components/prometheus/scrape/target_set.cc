@@ -171,7 +171,13 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
 }
 
 void TargetSet::silence_former_targets() {
-  for (const auto& [place, loop] : ending_) loop->end(TargetLoop::Ending::silent);
+  bool has_changed = false;
+  for (const auto& [place, loop] : ending_) {
+    if (loop->is_handed_over() || loop->is_silent()) continue;
+    loop->end(TargetLoop::Ending::silent);
+    has_changed = true;
+  }
+  if (!has_changed) return;
   for (const auto& [when, loop] : std::exchange(due_, {})) schedule(*loop);
 }
 

@@ -258,8 +258,9 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
     return context_.stored != nullptr && (context_.stored->has_other_owner(options_.place, key) ||
                                           context_.stored->has_former_owner(options_.place, key));
   };
-  // An open batch is part of the backlog of a backend that goes without a successor, with its
-  // route, or for that of another pipeline. Otherwise both would have it after a kill in this load.
+  // An open batch is part of the backlog of a backend that goes without a successor, or with its
+  // route. That also holds if the backend of another pipeline takes its place: a kill during this
+  // load would otherwise leave the batch to both backends.
   if (batcher_ && batcher_->has_open() &&
       (count_backends(destinations_) < count_backends(former) ||
        !gone_with_route(former, destinations_).empty() ||

@@ -1,8 +1,10 @@
 #include "components/shared/outgoing/storage/destination.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include "components/shared/outgoing/storage/owners.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/withholding.h"
 
@@ -37,6 +39,20 @@ const DestinationIdentity for_a = destination_at("http://mimir/push", "a");
 const DestinationIdentity for_b = destination_at("http://mimir/push", "b");
 
 }  // namespace
+
+TEST_CASE("only another tenant or account replaces a destination of samples") {
+  const auto at = [](std::string_view host, std::string_view tenant) {
+    return destination_at(fmt::format("http://{}/push", host), tenant);
+  };
+  CHECK(find_replaced({for_a}, {for_b}) == Replaced::all);
+  CHECK(find_replaced({for_a, for_b}, {for_a, at("mimir", "c")}) == Replaced::some);
+  CHECK(find_replaced({}, {for_a}) == Replaced::none);
+  CHECK(find_replaced({for_a, for_b}, {for_a}) == Replaced::none);
+  CHECK(find_replaced({for_a, for_b}, {at("new", "a"), at("new", "b")}) == Replaced::none);
+  CHECK(find_replaced({at("1", "a"), at("2", "a")}, {at("3", "a"), at("4", "a")}) ==
+        Replaced::none);
+  CHECK(find_replaced({for_a}, {at("mimir", owner_to_come_in("/missing"))}) == Replaced::none);
+}
 
 TEST_CASE("a backlog follows its tenant, wherever that stands in the list") {
   CHECK(heirs_of({{for_a}, {for_b}}, {{for_b}, {for_a}}) == "1 0");

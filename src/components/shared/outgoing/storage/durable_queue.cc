@@ -10,6 +10,7 @@
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/cost/meter.h"
+#include "services/unowned_mark.h"
 
 namespace alloy::outgoing {
 namespace {
@@ -50,13 +51,22 @@ std::vector<std::string> keys_in(const auto& outputs) {
 
 // An address or a token is no move or renewal if it belonged to another component that has dropped
 // it or was removed.
-bool was_of_another(const QueueContext& context, const QueuePlace& place, const std::string& heir) {
+bool was_of_another(const QueueContext& context, const QueuePlace& place, const std::string& former,
+                    const std::string& heir) {
+  const DestinationIdentity next = destination_of_reader(heir);
+  const bool is_new_token =
+      next.account.empty() && next.secret != destination_of_reader(former).secret;
   bool is_found = context.stored->has_former_owner(place, heir);
   std::vector<std::string> relatives = context.stored->relatives_of(place.component);
   std::ranges::move(context.stored->relatives_across_items(place.component),
                     std::back_inserter(relatives));
   for (std::string& relative : relatives) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
+    // A backend may well move to an address that a component has left before this change.
+    const bool has_left_earlier =
+        relative.contains(removed_output_mark) ||
+        !context.files->is_missing(relative + "/" + std::string(unowned_mark));
+    if (has_left_earlier && !is_new_token) continue;
     const std::string folder = QueuePlace{std::move(relative), place.inner}.own();
     context.stored->if_unclaimed(folder, [&] {
       is_found |= is_served_by(heir, QueueStore::peek_reader_keys(*context.files, folder));
@@ -214,7 +224,7 @@ void DurableQueue::decide_backlogs() {
   std::map<std::string, std::vector<std::string>> former_keys;
   for (auto& [key, heirs, newcomers, has_records] : std::exchange(undecided_, {})) {
     const auto is_foreign = [&](const auto& heir) {
-      return was_of_another(context_, place_, heir);
+      return was_of_another(context_, place_, key, heir);
     };
     const bool is_displaced = std::erase_if(heirs, is_foreign) > 0 && heirs.empty();
     const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);

@@ -3,11 +3,30 @@
 #include <algorithm>
 #include <iterator>
 
+#include "components/shared/outgoing/storage/served_by.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "components/shared/outgoing/storage/ways.h"
 #include "signals/ask_once.h"
 
 namespace alloy::outgoing {
+
+Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& present) {
+  if (former == present) return Replaced::none;
+  std::vector<bool> has_predecessor(present.size());
+  size_t gone = 0;
+  for (const DestinationIdentity& each : former) {
+    const std::string key = reader_key_of({each});
+    bool has_successor = false;
+    for (size_t i = 0; i < present.size(); ++i) {
+      const std::string next = reader_key_of({present[i]});
+      if (!has_replacement({key}, {next}) || may_turn_into(next, key))
+        has_predecessor[i] = has_successor = true;
+    }
+    gone += has_successor ? 0 : 1;
+  }
+  if (gone == 0 || std::ranges::count(has_predecessor, false) == 0) return Replaced::none;
+  return gone == former.size() ? Replaced::all : Replaced::some;
+}
 
 SampleRoute::SampleRoute(const alloy::Options& component)
     : stored_(component.services.find<StoredData>()) {}

@@ -22,6 +22,11 @@ class LeadsSamplesToDestinations {
   virtual OutputIdentity sample_destinations() const = 0;
 };
 
+// Tells how many of the former destinations have given way to another tenant or account. One that
+// has moved, or has new credentials, doesn't count.
+enum class Replaced : unsigned char { none, some, all };
+Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& present);
+
 // The class is thread-safe.
 class SampleRoute {
  public:

@@ -288,8 +288,9 @@ std::shared_ptr<void> StoredData::hold_lines(std::function<bool()> send) {
 
 void StoredData::send_held_lines(const std::vector<std::string>& former,
                                  const std::vector<std::string>& next) {
-  // A new URL or token may be a renewal, or belong to another pipeline whose label has been taken.
-  // Only the end of a load tells, and decides for what is in the queues by then.
+  // During a load, it is still open whether a new URL or token is a move or a swap of two
+  // pipelines. Lines in a queue wait for that decision, but held lines would go to the new
+  // destination.
   const auto stays = [&](const std::string& key) { return is_served_by(key, next); };
   if (is_loading() ? std::ranges::all_of(former, stays) : !has_replacement(former, next)) return;
   MutexLock lock(mutex_);
