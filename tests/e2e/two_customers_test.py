@@ -64,6 +64,48 @@ class OnlyTheAddressDiffers(StoreStory):
         self.reload(client.receiver(f"{LOKI}.main") + writer("main", "b"))
         self.check_arrivals({"b": trial.acknowledged + client.acknowledged})
 
+    def test_a_later_customer_with_the_same_label_gets_nothing(self):
+        client = Client("api")
+        config = lambda site: client.receiver(f"{LOKI}.one") + block(LOKI, "one", endpoint(LOKI, self.backend.url(site)))
+        self.start(config("a"))
+        client.send(ITEMS)
+        self.reload("")
+        eventually((self.alloy.storage / f"{LOKI}.one" / "unowned").exists)
+        self.reload(config("b"))
+        self.assertEqual([(folder.split("-removed-")[0], "-removed-" in folder, items) for folder, items in self.listed().items()],
+                         [(f"{LOKI}.one", True, ITEMS)])
+        self.check_arrivals({})
+
+    def test_customers_move_up_behind_batch_and_an_exporter_without_a_queue(self):
+        clients = {site: Client("spans") for site in "abc"}
+
+        def config(sites):
+            return "".join(self.batch(clients[site], label, label).replace('"1h"', '"10ms"')
+                           + exporter(label, self.backend.url(site), "enabled = false") for label, site in zip("xy", sites))
+        self.start(config("ab"))
+        clients["a"].send(ITEMS, "red")
+        clients["b"].send(ITEMS, "blue")
+        eventually(lambda: {site for site, _ in list(self.backend.failures)} == {"a", "b"})
+        self.reload(config("bc"))
+        # Until then, the exporters still try their former destinations.
+        eventually(lambda: self.alloy.log().count("so their sources get them back") == 2)
+        self.check_arrivals({"b": clients["b"].acknowledged})
+
+    def test_an_open_batch_does_not_stay_in_an_item_that_passes_to_the_next_customer(self):
+        clients = {site: Client("spans") for site in "abc"}
+
+        def config(sites):
+            items = ", ".join(f'{{slot = "s{slot}", address = "127.0.0.1:{clients[site].port}", url = "{self.backend.url(site)}"}}'
+                              for slot, site in enumerate(sites))
+            template = (self.batch(clients["a"], "all", "out").replace(f'"127.0.0.1:{clients["a"].port}"', "item.address")
+                        + exporter("out", "URL").replace('"URL"', "item.url"))
+            return block("foreach", "each", f'collection = [{items}]\nvar = "item"\nid = "slot"\ntemplate {{\n{template}}}')
+        self.start(config("ab"))
+        clients["b"].send(ITEMS)
+        self.reload(config("bc"))
+        self.restart(config("ab"))
+        self.check_arrivals({"b": clients["b"].acknowledged})
+
     def batch(self, client, label, output):
         return client.receiver(f"{BATCH}.{label}") + block(
             BATCH, label, f'timeout = "1h"\noutput {{ traces = [{EXPORTER}.{output}.input] }}')

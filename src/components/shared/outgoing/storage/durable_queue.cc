@@ -49,6 +49,21 @@ std::vector<std::string> keys_in(const auto& outputs) {
   return keys;
 }
 
+bool has_been_unowned(const QueueContext& context, const std::string& component_folder) {
+  return !context.files->is_missing(component_folder + "/" + std::string(unowned_mark));
+}
+
+// A component that takes the label of a removed one may be that of another customer, so it only
+// gets the backlogs of its own destinations. Earlier releases didn't store the destinations.
+std::vector<std::vector<size_t>> find_heirs_in_unowned_folder(
+    const std::vector<std::string>& former, const std::vector<NextOutput>& next) {
+  auto heirs = find_heirs(former, next, Inheritance::same_owner);
+  const auto certain = find_heirs(former, next, Inheritance::same_destination);
+  for (size_t i = 0; i < former.size(); ++i)
+    if (!destinations_of_reader(former[i]).empty()) heirs[i] = certain[i];
+  return heirs;
+}
+
 // An address or a token is no move or renewal if it belonged to another component that has dropped
 // it or was removed.
 bool was_of_another(const QueueContext& context, const QueuePlace& place, const std::string& former,
@@ -64,8 +79,7 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
     // A backend may well move to an address that a component has left before this change.
     const bool has_left_earlier =
-        relative.contains(removed_output_mark) ||
-        !context.files->is_missing(relative + "/" + std::string(unowned_mark));
+        relative.contains(removed_output_mark) || has_been_unowned(context, relative);
     if (has_left_earlier && !is_new_token) continue;
     const std::string folder = QueuePlace{std::move(relative), place.inner}.own();
     context.stored->if_unclaimed(folder, [&] {
@@ -226,12 +240,15 @@ void DurableQueue::decide_backlogs() {
     const auto is_foreign = [&](const auto& heir) {
       return was_of_another(context_, place_, key, heir);
     };
-    const bool is_displaced = std::erase_if(heirs, is_foreign) > 0 && heirs.empty();
+    const bool has_lost_heirs = std::erase_if(heirs, is_foreign) > 0 && heirs.empty();
     const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
     using enum StoredData::Among;
+    const bool has_moved = context_.stored->has_new_owner(place_, key, all_items);
+    // The backlog of a processor doesn't follow its destination into another item of a foreach.
     const bool has_new_owner =
-        context_.stored->has_new_owner(place_, key, leads_to_components_ ? same_item : all_items);
-    if (has_new_owner || is_displaced) {
+        has_moved &&
+        (!leads_to_components_ || context_.stored->has_new_owner(place_, key, same_item));
+    if (has_moved || has_lost_heirs) {
       has_new_owner ? (void)move_out(key) : keep_without_owner(key);
       for (const auto& log : logs)
         for (const std::string& newcomer : newcomers) store_->finish(log, newcomer);
@@ -328,8 +345,12 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
       if (contains(heirs[each], i)) former.push_back(each);
     // An output that alone inherits a backlog keeps the sender, so requests in flight get settled.
     const bool is_only_heir = former.size() == 1 && heirs[former[0]].size() == 1;
-    const auto same =
-        std::ranges::find(gone, is_only_heir ? keys.former[former[0]] : key, &Outlet::key);
+    auto same = std::ranges::find(gone, is_only_heir ? keys.former[former[0]] : key, &Outlet::key);
+    // Requests that bypass the queue can't wait for the decision at the end of a load, so their
+    // sources get them back.
+    if (same != gone.end() && awaits_end_of_load_ && same->sender->has_unqueued() &&
+        !is_served_by(same->key, keys.next))
+      same = gone.end();
     RunningOutlet& outlet = outlets_.emplace_back();
     if (same != gone.end()) {
       outlet = std::move(*same);
@@ -378,8 +399,12 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
   const bool is_free =
       is_command && context_.files->is_missing(place_.component + "/" + keeps_owners_mark);
+  const bool is_stranger =
+      !is_command && present.empty() && has_been_unowned(context_, place_.component);
   const Heirs heirs =
-      find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
+      is_stranger
+          ? find_heirs_in_unowned_folder(former, next)
+          : find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
   const bool led_to_components =
       std::exchange(leads_to_components_, std::ranges::any_of(outputs, &Output::is_component));
   divides_backlogs_ = std::ranges::any_of(outputs, &Output::copies_to_all);
