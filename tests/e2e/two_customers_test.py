@@ -89,7 +89,7 @@ class OnlyTheAddressDiffers(StoreStory):
         self.reload(config("bc"))
         # Until then, the exporters still try their former destinations.
         eventually(lambda: self.alloy.log().count("so their sources get them back") == 2)
-        self.check_arrivals({"b": clients["b"].acknowledged})
+        self.check_arrivals({"b": clients["b"].acknowledged}, unordered=["b"])  # Batches of spans are sent side by side.
 
     def test_an_open_batch_does_not_stay_in_an_item_that_passes_to_the_next_customer(self):
         clients = {site: Client("spans") for site in "abc"}
