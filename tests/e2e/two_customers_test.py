@@ -76,20 +76,18 @@ class OnlyTheAddressDiffers(StoreStory):
                          [(f"{LOKI}.one", True, ITEMS)])
         self.check_arrivals({})
 
-    def test_customers_move_up_behind_batch_and_an_exporter_without_a_queue(self):
-        clients = {site: Client("spans") for site in "abc"}
+    def test_an_item_that_returns_with_a_renewed_token_gets_its_backlog(self):
+        client = Client("api")
 
-        def config(sites):
-            return "".join(self.batch(clients[site], label, label).replace('"1h"', '"10ms"')
-                           + exporter(label, self.backend.url(site), "enabled = false") for label, site in zip("xy", sites))
-        self.start(config("ab"))
-        clients["a"].send(ITEMS, "red")
-        clients["b"].send(ITEMS, "blue")
-        eventually(lambda: {site for site, _ in list(self.backend.failures)} == {"a", "b"})
-        self.reload(config("bc"))
-        # Until then, the exporters still try their former destinations.
-        eventually(lambda: self.alloy.log().count("so their sources get them back") == 2)
-        self.check_arrivals({"b": clients["b"].acknowledged}, unordered=["b"])  # Batches of spans are sent side by side.
+        def config(items, token):
+            template = client.receiver(f"{LOKI}.out") + block(LOKI, "out", endpoint(LOKI, self.backend.url("a"), f'bearer_token = "{token}"'))
+            return block("foreach", "each", f'collection = [{items}]\nvar = "item"\ntemplate {{\n{template}}}')
+        self.start(config('"one"', "former"))
+        client.send(ITEMS)
+        self.reload(config("", "former"))
+        eventually(lambda: list(self.alloy.storage.glob(f"foreach.each/*/{LOKI}.out/unowned")))
+        self.reload(config('"one"', "renewed"))
+        self.check_arrivals({"a": client.acknowledged})
 
     def test_an_open_batch_does_not_stay_in_an_item_that_passes_to_the_next_customer(self):
         clients = {site: Client("spans") for site in "abc"}

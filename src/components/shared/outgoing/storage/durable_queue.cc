@@ -53,14 +53,26 @@ bool has_been_unowned(const QueueContext& context, const std::string& component_
   return !context.files->is_missing(component_folder + "/" + std::string(unowned_mark));
 }
 
+// The folder of a component in a module is also without an owner while that module is switched off
+// or hasn't come yet, so the mark only proves a removal outside of modules.
+bool was_removed(const QueueContext& context, const QueuePlace& place) {
+  return !context.component_id.contains('/') && has_been_unowned(context, place.component);
+}
+
 // A component that takes the label of a removed one may be that of another customer, so it only
-// gets the backlogs of its own destinations. Earlier releases didn't store the destinations.
-std::vector<std::vector<size_t>> find_heirs_in_unowned_folder(
-    const std::vector<std::string>& former, const std::vector<NextOutput>& next) {
+// gets the backlogs of its own destinations, and those under the names of earlier releases.
+std::vector<std::vector<size_t>> find_heirs_after_removal(const std::vector<std::string>& former,
+                                                          const std::vector<NextOutput>& next) {
   auto heirs = find_heirs(former, next, Inheritance::same_owner);
   const auto certain = find_heirs(former, next, Inheritance::same_destination);
-  for (size_t i = 0; i < former.size(); ++i)
-    if (!destinations_of_reader(former[i]).empty()) heirs[i] = certain[i];
+  for (size_t i = 0; i < former.size(); ++i) {
+    const auto is_released_name = [&](size_t heir) {
+      return contains(next[heir].released_keys, former[i]);
+    };
+    if (!destinations_of_reader(former[i]).empty() &&
+        std::ranges::none_of(heirs[i], is_released_name))
+      heirs[i] = certain[i];
+  }
   return heirs;
 }
 
@@ -345,12 +357,8 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
       if (contains(heirs[each], i)) former.push_back(each);
     // An output that alone inherits a backlog keeps the sender, so requests in flight get settled.
     const bool is_only_heir = former.size() == 1 && heirs[former[0]].size() == 1;
-    auto same = std::ranges::find(gone, is_only_heir ? keys.former[former[0]] : key, &Outlet::key);
-    // Requests that bypass the queue can't wait for the decision at the end of a load, so their
-    // sources get them back.
-    if (same != gone.end() && awaits_end_of_load_ && same->sender->has_unqueued() &&
-        !is_served_by(same->key, keys.next))
-      same = gone.end();
+    const auto same =
+        std::ranges::find(gone, is_only_heir ? keys.former[former[0]] : key, &Outlet::key);
     RunningOutlet& outlet = outlets_.emplace_back();
     if (same != gone.end()) {
       outlet = std::move(*same);
@@ -399,11 +407,10 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();
   const bool is_free =
       is_command && context_.files->is_missing(place_.component + "/" + keeps_owners_mark);
-  const bool is_stranger =
-      !is_command && present.empty() && has_been_unowned(context_, place_.component);
+  const bool is_stranger = !is_command && present.empty() && was_removed(context_, place_);
   const Heirs heirs =
       is_stranger
-          ? find_heirs_in_unowned_folder(former, next)
+          ? find_heirs_after_removal(former, next)
           : find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
   const bool led_to_components =
       std::exchange(leads_to_components_, std::ranges::any_of(outputs, &Output::is_component));
