@@ -30,8 +30,8 @@ class OnlyTheAddressDiffers(StoreStory):
         self.check_arrivals({site: client.acknowledged for site, client in clients.items()})
 
     def test_the_backlog_of_a_removed_customer_stays_behind_as_the_plan_says(self):
-        # During an outage, a client of profiles waits for its answer.
-        chosen = lambda: [store for store in all_stores() if store.client.feed != "profiles"]
+        # During an outage, a client of profiles waits for its answer, and tail sampling refuses spans.
+        chosen = lambda: [store for store in all_stores() if store.client.feed not in ("profiles", "spans")]
         stores, others = chosen(), chosen()
         self.backend.own_status["b"] = 200
         self.start("".join(store.text("one", self.backend.url("a")) + other.text("two", self.backend.url("b"))
@@ -46,7 +46,7 @@ class OnlyTheAddressDiffers(StoreStory):
         plan = subprocess.check_output([ALLOY, "plan", f"--endpoint={self.alloy.url('')}", self.folder / "next"], text=True)
         self.assertIn(f"Data waits in {LOKI}.one ({ITEMS} items): it loses its owner.", plan)
         self.reload(remaining)
-        self.assertLessEqual({store.id("one") for store in stores if ".tail_sampling" not in store.kind},
+        self.assertLessEqual({store.id("one") for store in stores},
                              {folder.split("-removed")[0] for folder in self.listed() if "-removed" in folder})
         self.check_arrivals({"b": of_others}, unordered=["b"])
 
