@@ -64,6 +64,18 @@ class OnlyTheAddressDiffers(StoreStory):
         self.reload(client.receiver(f"{LOKI}.main") + writer("main", "b"))
         self.check_arrivals({"b": trial.acknowledged + client.acknowledged})
 
+    def test_a_backlog_follows_to_an_address_that_an_item_which_is_not_running_has_too(self):
+        client, other = Client("api"), Client("api")
+        pipeline = lambda sender, site: sender.receiver(f"{LOKI}.out") + block(LOKI, "out", endpoint(LOKI, self.backend.url(site)))
+        loop = lambda items: block("foreach", "each", f'collection = [{items}]\nvar = "item"\ntemplate {{\n{pipeline(other, "b")}}}')
+        self.backend.own_status["b"] = 200
+        self.start(pipeline(client, "a") + loop('"late"'))
+        other.send(1, "blue")
+        eventually(lambda: self.backend.taken["b"])
+        client.send(ITEMS)
+        self.restart(pipeline(client, "b") + loop(""))
+        self.check_arrivals({"b": other.acknowledged + client.acknowledged})
+
     def test_a_later_customer_with_the_same_label_gets_nothing(self):
         client = Client("api")
         config = lambda site: client.receiver(f"{LOKI}.one") + block(LOKI, "one", endpoint(LOKI, self.backend.url(site)))

@@ -44,8 +44,10 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
       next.account.empty() && next.secret != destination_of_reader(former).secret;
   bool is_found = context.stored->has_former_owner(place, heir);
   std::vector<std::string> relatives = context.stored->relatives_of(place.component);
-  std::ranges::move(context.stored->relatives_across_items(place.component),
-                    std::back_inserter(relatives));
+  // An item that isn't running may only be late, and needn't have given its address up.
+  if (is_new_token)
+    std::ranges::move(context.stored->relatives_across_items(place.component),
+                      std::back_inserter(relatives));
   for (std::string& relative : relatives) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
     // A backend may well move to an address that a component has left before this change.

@@ -9,16 +9,17 @@
 
 namespace alloy::outgoing {
 
-// Tells whether the folder is that of a component which an earlier load has removed.
+// Tells whether the folder is that of a component which an earlier load has removed. It is always
+// false in a module, where that can't be known.
 bool was_removed(const QueueContext& context, const QueuePlace& place);
 
 // A component that takes the label of a removed one may be that of another customer, so it only
-// gets the backlogs of its own destinations, and those under the names of earlier releases.
+// gets the backlogs of its own destinations, and those that an earlier release has stored.
 std::vector<std::vector<size_t>> find_heirs_after_removal(const std::vector<std::string>& former,
                                                           const std::vector<NextOutput>& next);
 
-// An address or a token is no move or renewal if it belonged to another component that has dropped
-// it or was removed. `former` and `heir` are names of readers.
+// Tells whether the destination of the reader `heir` belonged to another component, which has
+// dropped it or was removed. The backlog of the reader `former` must not follow to it then.
 bool was_of_another(const QueueContext& context, const QueuePlace& place, const std::string& former,
                     const std::string& heir);
 
