@@ -21,6 +21,10 @@ constexpr double window_max = 10'000;
 constexpr double step = 1.0 / 8;
 constexpr double average_weight = 1.0 / 16;
 
+bool is_full(MemoryBudget& memory) {
+  return memory.is_at_least(MemoryLevel::full) || memory.is_headroom_short();
+}
+
 }  // namespace
 
 struct ScrapeGate::Waiter {
@@ -41,7 +45,7 @@ bool ScrapeGate::has_room(bool needs_memory) {
   if (static_cast<double>(under_way_) >= window_) return false;
   if (needs_memory && new_under_way_ > 0 && memory_.room() / new_bytes <= new_under_way_)
     return false;
-  return !needs_memory || !memory_.is_at_least(MemoryLevel::full);
+  return !needs_memory || !is_full(memory_);
 }
 
 void ScrapeGate::take(const Turn& turn, double intervals_waited) {
@@ -93,7 +97,7 @@ Task<ScrapeGate::Verdict> ScrapeGate::enter(Turn* turn, SteadyTime until, StopTo
   const auto [first, last] = queue.equal_range(*turn->place);
   queue.erase(std::find_if(first, last, [&](const auto& entry) { return entry.second == waiter; }));
   if (stop.stop_requested()) co_return Verdict::interrupted;
-  const bool lacks_memory = turn->needs_memory && memory_.is_at_least(MemoryLevel::full);
+  const bool lacks_memory = turn->needs_memory && is_full(memory_);
   co_return lacks_memory ? Verdict::no_memory : Verdict::overloaded;
 }
 

@@ -177,6 +177,23 @@ TEST_CASE_FIXTURE(GateFixture, "with memory full, known targets go on and new on
   CHECK(comes_true([&] { return fresh.lacked_memory == 1; }));
 }
 
+TEST_CASE_FIXTURE(GateFixture, "new targets leave the headroom of components free") {
+  used = 700;
+  {
+    Headroom first(&memory);
+    Headroom second(&memory);
+    first.set(150);
+    second.set(900);
+    second.set(150);
+    CHECK(add().is_under_way);
+    Visitor& fresh = add(true);
+    CHECK_FALSE(fresh.is_under_way);
+    clock.advance(10s);
+    CHECK(comes_true([&] { return fresh.lacked_memory == 1; }));
+  }
+  CHECK(add(true).is_under_way);
+}
+
 TEST_CASE_FIXTURE(GateFixture, "new targets begin again once there is memory") {
   used = 950;
   Visitor& fresh = add(true);

@@ -12,6 +12,7 @@
 #include <list>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/clock.h"
 #include "base/mutex.h"
@@ -45,6 +46,8 @@ class MemoryBudget {
   // Reserves memory for a request before it allocates. Fails unless all reservations fit.
   bool reserve(uint64_t bytes);
   void release(uint64_t bytes) { reserved_bytes_ -= bytes; }
+  // Tells whether more series would take the memory that some Headroom stands for.
+  bool is_headroom_short() { return room() < headroom_bytes_.load(std::memory_order_relaxed); }
   // Tells whether reserve() has failed since the last call.
   bool take_shortage() { return has_refused_.exchange(false); }
 
@@ -58,6 +61,7 @@ class MemoryBudget {
   void tidy();
 
  private:
+  friend class Headroom;
   using Callbacks = std::list<std::function<void()>>;
   struct Registry : std::enable_shared_from_this<Registry> {
     std::shared_ptr<void> add(std::function<void()> callback);
@@ -75,10 +79,29 @@ class MemoryBudget {
   std::atomic<int64_t> due_ns_ = INT64_MIN;
   std::atomic<uint64_t> used_bytes_ = 0;
   std::atomic<uint64_t> reserved_bytes_ = 0;
+  std::atomic<uint64_t> headroom_bytes_ = 0;
   std::atomic<bool> has_refused_ = false;
   std::atomic<MemoryLevel> level_ = MemoryLevel::plenty;
   std::shared_ptr<Registry> tight_ = std::make_shared<Registry>();
   std::shared_ptr<Registry> rest_ = std::make_shared<Registry>();
+};
+
+// The memory that a component needs from time to time beside its state, as for saving that. New
+// scrape targets would fill it in between, and keep it. Requests may use it, since they end.
+class Headroom {
+ public:
+  explicit Headroom(MemoryBudget* memory) : memory_(memory) {}  // It is null without a limit.
+  ~Headroom() { set(0); }
+  Headroom(const Headroom&) = delete;
+  Headroom& operator=(const Headroom&) = delete;
+
+  void set(uint64_t bytes) {
+    if (memory_ != nullptr) memory_->headroom_bytes_ += bytes - std::exchange(bytes_, bytes);
+  }
+
+ private:
+  MemoryBudget* const memory_;
+  uint64_t bytes_ = 0;
 };
 
 }  // namespace alloy

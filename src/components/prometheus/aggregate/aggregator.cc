@@ -99,7 +99,7 @@ Result<> Aggregator::take(const MetricBatch& batch) {
     count_new_counters(batch, scrape);
     sort_out_samples(batch, scrape, passed);
     if (scrape.has_source()) passed_series_.note(passed.samples, now_ms_);
-    inputs_.set(static_cast<double>(table_.inputs_count()));
+    note_size();
   }
   const MetricBatch rest{.samples = passed.samples,
                          .histograms = passed.histograms,
@@ -456,7 +456,7 @@ void Aggregator::take_records(std::string_view records) {
     if (!table_.adopt(record, now_ms_, room_left)) refuse(1);
   });
   ASSERT(result.has_value());
-  inputs_.set(static_cast<double>(table_.inputs_count()));
+  note_size();
   next_look_ms_ = std::min(next_look_ms_, now_ms_ + table_.timing().interval_ms / 12);
 }
 

@@ -242,11 +242,14 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t end_former_place(const Series& series, int64_t time_ms, Passed& passed) REQUIRES(mutex_);
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
+  static constexpr size_t closing_bytes_per_input = 36;
   // Each closing needs about this much further memory, so the table must leave it free. The labels
   // of each result are written into the state, into a writer's record and into its request.
   size_t closing_bytes() const REQUIRES(mutex_) {
-    return table_.inputs_count() * 36 + table_.groups_count() * 640 + table_.label_bytes() * 3;
+    return table_.inputs_count() * closing_bytes_per_input + table_.groups_count() * 640 +
+           table_.label_bytes() * 3;
   }
+  void note_size() REQUIRES(mutex_);
   bool can_close(size_t freed_bytes = 0) REQUIRES(mutex_) {
     return memory_->room() > closing_bytes() - std::min(closing_bytes(), freed_bytes);
   }
@@ -292,6 +295,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   Clock& clock_;
   MemoryBudget* const memory_;    // Null if there is no limit.
   Neighbours* const neighbours_;  // It may be null.
+  Headroom headroom_ GUARDED_BY(mutex_){memory_};
   const LiveMetrics live_;
   Counter& absorbed_;
   Counter& duplicates_;

@@ -123,10 +123,17 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
     muted_.clear();
     stored_shapes_.clear();
   }
-  inputs_.set(static_cast<double>(table_.inputs_count()));
+  note_size();
   results_.set(static_cast<double>(table_.groups_count()));
   lag_.set(static_cast<double>(closings.lag_ms) / 1000);
   return {std::move(results), write_state(), std::move(problem), doubts_about(table_, closings)};
+}
+
+// Results take about two thirds of their estimate. With all of it, the restored totals of a full
+// program would keep its targets from being scraped again.
+void Aggregator::note_size() {
+  inputs_.set(static_cast<double>(table_.inputs_count()));
+  headroom_.set((2 * closing_bytes() + table_.inputs_count() * closing_bytes_per_input) / 3);
 }
 
 // Tells whether a sample of the series has passed since the last call.
@@ -209,7 +216,7 @@ void Aggregator::restore(std::string_view records, Duration overlap) {
   });
   if (!stored_shapes_.empty()) former_places_.resize(std::max(former_places_.size(), size_t{1}));
   ASSERT(result.has_value());
-  inputs_.set(static_cast<double>(table_.inputs_count()));
+  note_size();
 }
 
 void Aggregator::doubt_pushed_gauges() {
@@ -367,6 +374,7 @@ void Aggregator::shut_down() {
   leave_neighbours();
   const MutexLock lock(mutex_);
   table_.clear();
+  headroom_.set(0);
   places_.clear();
   muted_.clear();
   switches_.clear();

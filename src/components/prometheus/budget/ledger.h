@@ -98,6 +98,8 @@ class Ledger {
                              const std::function<void(uint64_t hash, Duration idle)>& visit);
 
   const std::map<std::string, Account, std::less<>>& accounts() const { return accounts_; }
+  // Growing the table copies it, and a saving takes less than that.
+  size_t working_bytes() const { return entries_.size() * sizeof(Entry); }
   Places places_in(const Account& account) const;
 
  private:

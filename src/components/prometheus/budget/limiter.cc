@@ -85,7 +85,8 @@ Limiter::Limiter(const Options& options)
                                        "Samples that were dropped for being over a budget.",
                                        flow::left_out(flow::metrics, "over_budget"))),
       store_(options.services.get<SeriesStore>()),
-      ledger_(store_) {}
+      ledger_(store_),
+      headroom_(options.services.find<MemoryBudget>()) {}
 
 void Limiter::configure(const Arguments& arguments) {
   set_next(arguments.forward_to);
@@ -129,6 +130,7 @@ void Limiter::release_idle() {
 void Limiter::clear() {
   const MutexLock lock(mutex_);
   ledger_.clear();
+  headroom_.set(0);
 }
 
 Result<> Limiter::take(const MetricBatch& batch) {
@@ -146,6 +148,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
                       facts.is_aggregated ? (facts.has_new_rules ? results_of_new_rules : results)
                                           : (facts.has_new_rules ? markers_of_replaced : usual));
   const bool all_fit = note_all(batch);
+  headroom_.set(ledger_.working_bytes());
   // A series that gets a place ends in the overflow, or it would count twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();

@@ -2,6 +2,7 @@
 // place before its series leaves.
 #pragma once
 
+#include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/budget/ledger.h"
@@ -121,6 +122,7 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   Fanout<MetricBatch> overflow_;
   Mutex mutex_;
   Ledger ledger_ GUARDED_BY(mutex_);
+  Headroom headroom_ GUARDED_BY(mutex_);
   std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   bool is_enforced_ GUARDED_BY(mutex_) = true;
   Duration stale_after_ GUARDED_BY(mutex_){};
