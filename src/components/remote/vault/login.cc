@@ -1,6 +1,7 @@
 #include "components/remote/vault/login.h"
 
 #include "base/file.h"
+#include "net/http/client/echoed_credentials.h"
 #include "text/json/json_builder.h"
 
 namespace alloy::remote::vault {
@@ -104,10 +105,10 @@ Task<Result<Answer>> custom(CustomAuth auth, Client* client, StopToken stop) {
   auto answer = co_await client->write(
       {.path = auth.path, .body = json_object(members), .name_space = auth.name_space},
       std::move(stop));
-  if (!answer) {
-    co_return fail("auth.custom: unable to log in to auth method: " + answer.error().message());
-  }
-  co_return answer;
+  if (answer) co_return answer;
+  std::string reason = answer.error().message();
+  for (const auto& [name, secret] : members) net::hide_echoed_secret(reason, secret);
+  co_return fail("auth.custom: unable to log in to auth method: " + reason);
 }
 
 }  // namespace

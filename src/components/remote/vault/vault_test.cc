@@ -216,6 +216,21 @@ TEST_CASE("remote.vault comes again when the server says so") {
   CHECK(password_of(harness) == "one");
 }
 
+TEST_CASE("remote.vault hides the data of a custom login that the server quotes") {
+  Server server;
+  server.set("PUT /v1/auth/own/login", 400, R"({"errors": ["hunter2hunter2 is wrong"]})");
+  ComponentHarness harness(remote_vault);
+  const auto updated = harness.update(fmt::format(R"(server = "{}"
+path = "secret/a"
+auth.custom {{
+  path = "auth/own/login"
+  data = {{pin = "hunter2hunter2"}}
+}})",
+                                                  server.url()));
+  REQUIRE_FALSE(updated);
+  CHECK(updated.error().message().ends_with("* xxxxxxxxxxxxxx is wrong"));
+}
+
 TEST_CASE("remote.vault keeps the last secret while it can't be read") {
   Server server;
   server.set("GET /v1/secret/data/a", 200, secret_with("one"));

@@ -99,6 +99,8 @@ bool may_be_key(const Header& header) {
 
 }  // namespace
 
+void hide_echoed_secret(std::string& answer, std::string_view secret) { overwrite(answer, secret); }
+
 void hide_echoed_credentials(std::string& answer, const Headers& sent) {
   for (const Header& header : sent) {
     const bool is_credential = names_credentials(header.name) || carries_credentials(header.name);

@@ -14,5 +14,7 @@ void hide_echoed_credentials(Response& response, const Request& request,
                              const HttpClientOptions& options, std::string_view authorization);
 // Does the same for the credentials in `sent`, in any text that a server has answered.
 void hide_echoed_credentials(std::string& answer, const Headers& sent);
+// Does the same for a secret that was sent under a name which says nothing.
+void hide_echoed_secret(std::string& answer, std::string_view secret);
 
 }  // namespace alloy::net
