@@ -307,8 +307,10 @@ class HttpBlock final : public runtime::ConfiguredService {
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
     // Unlike other guards, a filter opens nothing by being removed.
-    if (arguments.auth && arguments.auth->filter)
+    if (arguments.auth && arguments.auth->filter) {
+      warn_of_moved_paths(*arguments.auth->filter);
       warn_of_empty_paths(*std::exchange(arguments.auth->filter, std::nullopt));
+    }
     warn_of_empty_guards(arguments);
     for (const auto& warning : find_removed_guards(schema_of<HttpArguments>, &applied_, &arguments))
       logger_.warn(warning);
@@ -355,6 +357,21 @@ class HttpBlock final : public runtime::ConfiguredService {
       arguments.tls.reset();
     if (const auto guarded = check_guards(schema_of<HttpArguments>, &arguments); !guarded)
       logger_.warn(guarded.error().message());
+  }
+
+  void warn_of_moved_paths(const FilterArguments& filter) const {
+    const std::string base = http_.ui_path();
+    if (base.empty() || !filter.paths || filter.authenticate_matching_paths != true) return;
+    const auto is_listed = [&](const std::string& route) {
+      return std::ranges::any_of(*filter.paths,
+                                 [&](const std::string& path) { return route.starts_with(path); });
+    };
+    for (const std::string route : {"/api/v0/web/components/", "/api/v1/", "/graphql"}) {
+      if (!is_listed(route) || is_listed(base + route)) continue;
+      return logger_.warn(
+          "auth.filter.paths doesn't guard a route that --server.http.ui-path-prefix has moved",
+          {{"route", base + route}});
+    }
   }
 
   void warn_of_empty_paths(const FilterArguments& filter) const {

@@ -37,14 +37,6 @@ inline constexpr std::string_view empty_choices_name = "empty choices";
 Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
                        const Scope& user);
 
-// Tells whether the value is an empty text, although the expression is no literal.
-bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation);
-
-// Tells whether a computed text has a "" that may come from a part which has turned out empty.
-bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation);
-// The scope of a module whose text has such a part has this variable: its "" may be that part.
-inline constexpr std::string_view text_has_gap_name = "text has gap";
-
 // Gives a guard that has just been decoded from the expression its meaning, if it is empty.
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
                   const Evaluation& evaluation);

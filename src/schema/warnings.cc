@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "schema/changed_meanings.h"
 #include "schema/find_field.h"
+#include "schema/guard_gaps.h"
 #include "schema/guards.h"
 #include "schema/unsupported.h"
 #include "syntax/dynamic_block.h"

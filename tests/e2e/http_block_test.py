@@ -129,6 +129,11 @@ class Tls(Story):
 
 
 class Auth(Story):
+    def test_a_filter_that_misses_the_moved_routes_is_reported(self):
+        with Alloy(self.folder, AUTH % 'filter { paths = ["/api"] }', args=["--stability.level=experimental", "--server.http.ui-path-prefix=/ui"]) as alloy:
+            self.assertIn("has moved", alloy.log())
+            self.assertIn("route=/ui/api/v0/web/components/", alloy.log())
+
     def statuses(self, filters, more=""):
         alloy = Alloy(self.folder, AUTH % filters + more, args=["--stability.level=experimental"])
         self.addCleanup(alloy.__exit__)
@@ -169,6 +174,19 @@ class Auth(Story):
     def test_a_filter_whose_meaning_comes_from_an_unset_variable_exempts_nothing(self):
         statuses = self.statuses('filter {\n paths = ["/metrics"]\n authenticate_matching_paths = to_bool(sys.env("NOT_SET_ANYWHERE"))\n }')
         self.assertEqual(set(statuses.values()), {401})
+
+    def test_an_operator_does_not_hide_that_the_meaning_of_a_filter_is_unset(self):
+        unset = 'to_bool(sys.env("NOT_SET_ANYWHERE"))'
+        for meaning in (f"!{unset}", f"(true && {unset})", f"if {unset} then true else false"):
+            with self.subTest(meaning):
+                self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+                statuses = self.statuses(f'filter {{\n paths = ["/metrics"]\n authenticate_matching_paths = {meaning}\n }}')
+                self.assertEqual(set(statuses.values()), {401})
+
+    def test_a_filter_may_ask_whether_a_variable_is_set(self):
+        meaning = 'sys.env("NOT_SET_ANYWHERE") == "" || to_bool(sys.env("NOT_SET_ANYWHERE"))'
+        self.assertEqual(self.statuses(f'filter {{\n paths = ["/metrics"]\n authenticate_matching_paths = {meaning}\n }}'),
+                         {"/-/ready": 200, "/metrics": 401, "/-/healthy": 200})
 
     def test_a_folder_that_is_left_over_in_a_local_value_is_not_exempt(self):
         values = ('locals {\nsum = "/-/" + sys.env("NOT_SET_ANYWHERE")\njoined = file.path_join("/-", sys.env("NOT_SET_ANYWHERE"))\n'

@@ -428,6 +428,8 @@ Task<ServerResponse> HttpService::State::serve_restated(ServerRequest request) c
   return restated(std::move(response), &options);
 }
 
+std::string HttpService::ui_path() const { return ui_base(state_->options.ui_path_prefix); }
+
 bool HttpService::is_clustered() const { return state_->options.is_clustered; }
 
 const std::string& HttpService::memory_address() const { return state_->options.memory_address; }

@@ -77,6 +77,8 @@ class HttpService final : public ComponentHttp {
   // listen().
   std::string address() const;
   uint16_t port() const;
+  // Returns the path below which the web UI and its API are served. It is empty for the root.
+  std::string ui_path() const;
   // Tells whether other nodes may reach it without credentials.
   bool is_clustered() const;
   // Tells whether other nodes may see what the pages show. They may not if a stranger could get

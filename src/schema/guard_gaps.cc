@@ -1,0 +1,227 @@
+#include "schema/guard_gaps.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "base/system/stack_room.h"
+#include "syntax/parts.h"
+#include "values/access_chain.h"
+#include "values/convert.h"
+#include "values/gaps.h"
+#include "values/secret.h"
+
+namespace alloy {
+namespace {
+
+bool has_empty_part(const syntax::Expression& whole, const Evaluation& evaluation) {
+  return std::ranges::any_of(syntax::parts_of(whole), [&](const syntax::Expression* part) {
+    return turns_out_empty(*part, evaluation) || has_empty_part(*part, evaluation);
+  });
+}
+
+std::string text_of(const syntax::Expression& part, const Evaluation& evaluation) {
+  const auto value = evaluate(part, evaluation);
+  if (!value) return "";
+  if (const SecretText* secret = value->secret()) return std::string(secret->text());
+  return value->is_string() ? std::string(value->as_string()) : "";
+}
+
+// Returns null unless the expression is only the name of a value that has a definition.
+std::shared_ptr<const Definition> definition_of(const syntax::Expression& whole,
+                                                const Scope& scope) {
+  const auto* const access = syntax::as<syntax::AccessExpression>(whole);
+  if (access == nullptr) return nullptr;
+  const AccessChain chain(*access);
+  const auto* const first = syntax::as<syntax::IdentifierExpression>(chain[0]);
+  if (first == nullptr) return nullptr;
+  std::vector<std::string_view> path = {first->identifier.name};
+  for (size_t i = 1; i < chain.size(); ++i) path.push_back(chain.name(i).name);
+  auto definition = find_definition(scope, path);
+  return definition != nullptr && definition->names == path.size() ? definition : nullptr;
+}
+
+// Returns the operands that the evaluation of a truth value looks at.
+std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& whole,
+                                                      const Evaluation& evaluation) {
+  const auto holds = [&](const syntax::Expression* part) {
+    const auto value = evaluate(*part, evaluation);
+    return value && value->type() == ValueType::boolean && value->as_boolean();
+  };
+  if (const auto* choice = syntax::as<syntax::ConditionalExpression>(whole))
+    return {choice->condition, holds(choice->condition) ? choice->when_true : choice->when_false};
+  if (const auto* pair = syntax::as<syntax::BinaryExpression>(whole)) {
+    const bool is_or = pair->operation == syntax::TokenKind::logical_or;
+    if (!is_or && pair->operation != syntax::TokenKind::logical_and) return {};
+    if (holds(pair->left) == is_or) return {pair->left};
+    return {pair->left, pair->right};
+  }
+  if (const auto* negation = syntax::as<syntax::UnaryExpression>(whole)) return {negation->value};
+  if (const auto* parentheses = syntax::as<syntax::ParenExpression>(whole))
+    return {parentheses->inner};
+  return {};
+}
+
+using Paths = std::set<std::string, std::less<>>;
+
+// Returns the folders in which the paths of a list would name something if a gap were filled. A
+// search that can't be finished makes each of the paths suspect that ends like a folder.
+Paths find_left_over_folders(const std::vector<std::string>& paths,
+                             const syntax::Expression& expression, const Evaluation& evaluation) {
+  Paths folders;
+  const bool is_finished = visit_with_filled_gaps(expression, evaluation, [&](const Value& list) {
+    for (size_t i = 0; list.is_array() && i < list.as_array()->size(); ++i) {
+      const std::string filled = to_text(list.as_array()->at(i)).value_or("");
+      size_t slash = filled.find(fmt::format("/{}", gap_filler));
+      // A format may have cut the filler short.
+      if (slash == filled.npos) slash = filled.rfind(fmt::format("/{}", gap_filler.substr(0, 4)));
+      if (slash == std::string::npos) continue;
+      folders.insert(filled.substr(0, slash + 1));
+      folders.insert(filled.substr(0, slash));  // file.path_join leaves no slash at the end.
+    }
+  });
+  for (const std::string& path : paths)
+    if (!is_finished && path.ends_with('/')) folders.insert(path);
+  return folders;
+}
+
+size_t count_empty_quotations(std::string_view text) {
+  size_t count = 0;
+  for (size_t at = 0; (at = text.find_first_of("\"`", at)) != text.npos; ++at) {
+    // In the text of an import within this one, quotation marks are escaped.
+    const size_t next = text.find_first_not_of('\\', at + 1);
+    if (next == text.npos || text[next] != text[at]) continue;
+    ++count;
+    at = next;
+  }
+  return count;
+}
+
+// Tells whether the expression is the export of a component that reads a file or a server.
+bool is_read_as_it_is(const syntax::Expression& whole, const Scope& scope) {
+  const auto* const access = syntax::as<syntax::AccessExpression>(whole);
+  if (access == nullptr) return false;
+  const AccessChain chain(*access);
+  const auto* const first = syntax::as<syntax::IdentifierExpression>(chain[0]);
+  if (first == nullptr || (first->identifier.name != "local" && first->identifier.name != "remote"))
+    return false;
+  std::vector<std::string_view> path = {first->identifier.name};
+  for (size_t i = 1; i < chain.size(); ++i) path.push_back(chain.name(i).name);
+  // A variable can have such a name too, and a custom component has one name less.
+  constexpr size_t names_of_component = 3;
+  return scope.resolve(path).names >= names_of_component;
+}
+
+bool is_list_of_literals(const syntax::Expression& whole) {
+  const auto* const list = syntax::as<syntax::ArrayExpression>(whole);
+  return list != nullptr && std::ranges::all_of(list->elements, [](const auto* element) {
+           return syntax::as<syntax::LiteralExpression>(*element) != nullptr;
+         });
+}
+
+// Tells whether the expression only puts the texts of its parts together, and looks none of them
+// up.
+bool only_joins_texts(const syntax::Expression& whole) {
+  const auto* const call = syntax::as<syntax::CallExpression>(whole);
+  if (call == nullptr) return syntax::as<syntax::BinaryExpression>(whole) != nullptr;
+  const auto* const function = syntax::as<syntax::AccessExpression>(*call->value);
+  return function != nullptr &&
+         (function->name.name == "replace" || function->name.name == "format");
+}
+
+// Tells whether the expression uses a value that another expression may have made, which can hide a
+// gap. `literals` are the variables of loops over literals. They hide none unless something is
+// looked up with them, as in sys.env(name): no part can be evaluated apart from its loop.
+bool has_hidden_part(const syntax::Expression& whole, const Scope& scope,
+                     std::vector<std::string_view> literals = {}) {
+  if (is_read_as_it_is(whole, scope)) return false;
+  if (const auto* identifier = syntax::as<syntax::IdentifierExpression>(whole)) {
+    const std::string_view name = identifier->identifier.name;
+    return name != "constants" && name != "module_path" && !contains(literals, name);
+  }
+  const auto* const loop = syntax::as<syntax::LoopExpression>(whole);
+  if (loop != nullptr && is_list_of_literals(*loop->collection)) {
+    literals = {loop->key_name.name, loop->value_name.name};
+  } else if (!only_joins_texts(whole)) {
+    literals.clear();
+  }
+  const auto is_hidden = [&](const auto* part) { return has_hidden_part(*part, scope, literals); };
+  const auto* call = syntax::as<syntax::CallExpression>(whole);
+  return call != nullptr ? std::ranges::any_of(call->arguments, is_hidden)
+                         : std::ranges::any_of(syntax::parts_of(whole), is_hidden);
+}
+
+// Finds the part that a call such as coalesce(), or an index, has picked as its result.
+const syntax::Expression* find_picked(const syntax::Expression& whole, std::string_view text,
+                                      const Evaluation& evaluation) {
+  for (const syntax::Expression* part : syntax::parts_of(whole)) {
+    const std::string own = text_of(*part, evaluation);
+    if (own == text) return part;
+    if (const auto* inner = own.empty() ? find_picked(*part, text, evaluation) : nullptr)
+      return inner;
+  }
+  return nullptr;
+}
+
+// Counts the empty quotations that somebody has written, in a literal or a file.
+size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation& evaluation) {
+  const std::string text = text_of(whole, evaluation);
+  if (!text.empty() && !has_hidden_part(whole, evaluation.scope) &&
+      !has_empty_part(whole, evaluation))
+    return count_empty_quotations(text);
+  if (const auto* choice = syntax::as<syntax::ConditionalExpression>(whole)) {
+    const auto condition = evaluate(*choice->condition, evaluation);
+    const bool holds =
+        condition && condition->type() == ValueType::boolean && condition->as_boolean();
+    return count_chosen_quotations(holds ? *choice->when_true : *choice->when_false, evaluation);
+  }
+  if (const auto* picked = text.empty() ? nullptr : find_picked(whole, text, evaluation))
+    return count_chosen_quotations(*picked, evaluation);
+  size_t count = 0;
+  for (const syntax::Expression* part : syntax::parts_of(whole))
+    count += count_chosen_quotations(*part, evaluation);
+  return count;
+}
+
+}  // namespace
+
+bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation) {
+  if (part.kind == syntax::ExpressionKind::literal) return false;
+  const auto value = evaluate(part, evaluation);
+  if (!value) return false;
+  if (const SecretText* secret = value->secret()) return secret->text().empty();
+  return value->is_string() && value->as_string().empty();
+}
+
+bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation) {
+  const size_t count = count_empty_quotations(text_of(text, evaluation));
+  return count > 0 && count > count_chosen_quotations(text, evaluation);
+}
+
+// A search that can't be finished counts as a find.
+bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
+  if (const auto definition = definition_of(whole, evaluation.scope)) {
+    return is_stack_nearly_full() ||
+           lacks_last_argument(*definition->expression,
+                               {*definition->scope, definition->file->name(), evaluation.budget});
+  }
+  if (const auto* call = syntax::as<syntax::CallExpression>(whole))
+    return !call->arguments.empty() && turns_out_empty(*call->arguments.back(), evaluation);
+  if (is_stack_nearly_full() || evaluation.budget.is_spent()) return true;
+  return std::ranges::any_of(deciding_parts(whole, evaluation), [&](const auto* part) {
+    return lacks_last_argument(*part, evaluation);
+  });
+}
+
+void clear_left_over_folders(std::vector<std::string>& paths, const syntax::Expression& expression,
+                             const Evaluation& evaluation) {
+  Paths left_over = find_left_over_folders(paths, expression, evaluation);
+  if (has_hidden_part(expression, evaluation.scope) || has_empty_part(expression, evaluation))
+    left_over.emplace("/");
+  for (std::string& path : paths)
+    if (left_over.contains(path)) path.clear();
+}
+
+}  // namespace alloy

@@ -1,0 +1,26 @@
+// Finds the parts of a guard's expression that have turned out empty, as an unset variable does.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "values/evaluate.h"
+
+namespace alloy {
+
+// Tells whether the value is an empty text, although the expression is no literal.
+bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluation);
+
+// Tells whether a computed text has a "" that may come from a part which has turned out empty.
+bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation);
+// The scope of a module whose text has such a part has this variable: its "" may be that part.
+inline constexpr std::string_view text_has_gap_name = "text has gap";
+
+// Tells whether a truth value depends on a call such as to_bool() that has got an empty text.
+bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation);
+
+// Makes each path empty that is only a folder because its last part has turned out empty.
+void clear_left_over_folders(std::vector<std::string>& paths, const syntax::Expression& expression,
+                             const Evaluation& evaluation);
+
+}  // namespace alloy
