@@ -1,57 +1,34 @@
 #include "text/patterns/compile_pattern.h"
 
 #include <algorithm>
-#include <charconv>
 #include <stdexcept>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "base/clock.h"
+#include "base/memory/memory_share.h"
+#include "text/patterns/pattern_cost.h"
 #include "text/patterns/patterns_in_use.h"
 
 namespace alloy {
 namespace {
 
-constexpr uint64_t steps_per_compilation = 100;
 constexpr uint64_t steps_per_instruction = 2;
 constexpr uint64_t bytes_per_instruction = 16;
 constexpr uint64_t component_instructions_max = 20'000'000;
 constexpr size_t recent_patterns_max = 8;
 constexpr uint64_t kept_pattern_bytes_max = uint64_t{256} << 20;
 
-struct ParsingCost {
-  uint64_t bytes = 0;
-  uint64_t steps = steps_per_compilation;
-};
-
-// RE2 limits the size of a program, but not that of the tree from which it is made.
-ParsingCost parsing_cost(std::string_view source) {
-  constexpr uint64_t node_bytes = 128;
-  constexpr uint64_t unicode_class_bytes = 40 << 10;
-  constexpr uint64_t repeat_max = 1000;
-  constexpr uint64_t folded_range_steps = 500;
-  const bool may_fold_case = source.contains("(?") && source.contains('i');
-  ParsingCost cost{.bytes = source.size() * node_bytes};
-  size_t name_end = 0;
-  for (size_t i = 0; i + 1 < source.size(); ++i) {
-    const char next = source[i + 1];
-    if (source[i] == '\\' && (next == 'p' || next == 'P')) {
-      cost.bytes += unicode_class_bytes;
-    } else if (source[i] == '{' || source[i] == ',') {
-      uint64_t count = 0;
-      std::from_chars(source.data() + i + 1, source.data() + source.size(), count);
-      cost.bytes += std::min(count, repeat_max) * node_bytes;
-    } else if (source[i] == '[' && next == ':') {
-      // This may begin a class such as [:alpha:], and RE2 searches for its end each time.
-      if (name_end < i + 2) name_end = std::min(source.find(":]", i + 2), source.size());
-      cost.steps += (name_end - i) / EvaluationBudget::bytes_per_step;
-    } else if (source[i] == '-' && may_fold_case && (next == '\\' || (next & 0x80) != 0)) {
-      cost.steps += folded_range_steps;
-    }
-  }
-  cost.steps += cost.bytes / 64;
-  return cost;
+// These limits hold without a budget too. A stop mustn't have to wait longer for a compilation.
+Result<> check_limits(const PatternCost& cost) {
+  constexpr uint64_t steps_max = 20'000'000;
+  constexpr uint64_t bytes_min = 128 << 20;
+  const uint64_t bytes_max = std::max(bytes_of_share({.bytes_max = 1 << 30}), bytes_min);
+  if (cost.bytes <= bytes_max && cost.steps <= steps_max) return {};
+  return fail(fmt::format("compiling a regular expression takes more than {} MiB or {} steps",
+                          bytes_max >> 20, steps_max),
+              ErrorKind::invalid);
 }
 
 // A pattern that is too large has been compiled up to its limit.
@@ -146,16 +123,19 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
   options.set_log_errors(false);
   options.set_max_mem(bytes_max);
   EvaluationBudget* const budget = ThreadBudget::current();
+  const PatternCost cost = estimate_cost(source);
   if (budget == nullptr) {
+    TRY(check_limits(cost));
     auto pattern = find_or_make_program(source, options);
-    CompilationStop::count(instructions_of(*pattern));
+    CompilationStop::count(std::max(instructions_of(*pattern), cost.steps / steps_per_instruction));
     return pattern;
   }
 
   if (auto kept = KeptPatterns::find({source, bytes_max})) return kept;
   const auto refuse = [&] { return fail(budget->refusal(), ErrorKind::invalid); };
-  const ParsingCost cost = parsing_cost(source);
   if (!budget->require_bytes(cost.bytes) || !budget->take_steps(cost.steps)) return refuse();
+  if (const auto within = check_limits(cost); !within && !budget->refuse(within.error().message()))
+    return refuse();
   // While it compiles, RE2 takes several times the size of the program.
   const auto room = std::max(static_cast<int64_t>(budget->bytes_left() / 8), pattern_bytes_usual);
   options.set_max_mem(std::min(bytes_max, room));

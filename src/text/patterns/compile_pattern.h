@@ -60,7 +60,7 @@ class KeptPatterns {
   uint64_t bytes_ = 0;
 };
 
-// Only fails if the budget is spent. The result says with ok() whether the pattern is valid.
+// It fails if the pattern costs too much. The result says with ok() whether the pattern is valid.
 Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
                                                         int64_t bytes_max = pattern_bytes_usual);
 

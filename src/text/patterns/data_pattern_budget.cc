@@ -6,11 +6,13 @@
 
 #include "base/system/thread_time.h"
 #include "text/patterns/compile_pattern.h"
+#include "text/patterns/pattern_cost.h"
 
 namespace alloy {
 namespace {
 
 constexpr EvaluationLimits limits_of_use{.steps = 16'000'000, .bytes = 64 << 20};
+constexpr uint64_t compilation_steps_max = 1'000'000;
 constexpr int ordinary_instructions_max = 10'000;
 constexpr int64_t ordinary_program_bytes_max = 256 << 10;
 constexpr Duration free_time_per_use = 5ms;
@@ -75,6 +77,7 @@ Result<std::shared_ptr<const re2::RE2>> DataPatternBudget::compile(const std::st
   const auto known = std::ranges::find(recent, source, &re2::RE2::pattern);
   std::shared_ptr<const re2::RE2> pattern = known != recent.end() ? *known : nullptr;
   if (!pattern) {
+    if (estimate_cost(source).steps > compilation_steps_max) return too_costly();
     TRY(pattern,
         compile_pattern(source, is_in_debt ? ordinary_program_bytes_max : pattern_bytes_usual));
     if (!is_in_debt) recent.push_back(pattern);

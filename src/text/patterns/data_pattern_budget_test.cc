@@ -29,6 +29,33 @@ TEST_CASE("a pattern pays for each search for the end of a named class") {
   }
 }
 
+std::string repeated(std::string_view piece, int count) {
+  std::string text;
+  for (int i = 0; i < count; ++i) text += piece;
+  return text;
+}
+
+TEST_CASE("a pattern whose optional parts would take long to compile is refused on every way") {
+  for (const std::string& source :
+       {repeated("a{0,1000}", 150), repeated("a?", 150'000), repeated("a.*|", 150'000),
+        "(?:" + repeated("a?", 20'000) + "){40}"}) {
+    CHECK_FALSE(compile_pattern(source).has_value());
+    CHECK_FALSE(matches_data_pattern(source, "a").has_value());
+    EvaluationBudget budget({.steps = 200'000'000});
+    CHECK(find_or_compile_pattern(source, budget) == nullptr);
+    CHECK(budget.is_spent());
+  }
+  CHECK_FALSE(matches_data_pattern(repeated("a{0,1000}", 30), "a").has_value());
+  CHECK(matches_data_pattern(repeated("a{0,1000}", 3), "a") == true);
+}
+
+TEST_CASE("a long list of prefixes compiles within the budget of a trial") {
+  std::string source = "up";
+  for (int i = 0; i < 3000; ++i) source += "|metric_" + std::to_string(i) + "_.*";
+  EvaluationBudget budget({.steps = 1'000'000});
+  CHECK(find_or_compile_pattern(source, budget) != nullptr);
+}
+
 TEST_CASE("a search with a pattern from data fails if it could take long") {
   CHECK(matches_data_pattern(R"(\pL{3})", "abc") == true);
   CHECK_FALSE(matches_data_pattern(R"(\pL{3})", std::string(1 << 20, 'a')).has_value());

@@ -1,0 +1,17 @@
+// Estimates from the text of a regular expression what compiling it takes, since RE2 can't be
+// interrupted and only limits the size of the result.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace alloy {
+
+struct PatternCost {
+  uint64_t bytes = 0;
+  uint64_t steps = 0;  // They are those of an EvaluationBudget.
+};
+
+PatternCost estimate_cost(std::string_view source);
+
+}  // namespace alloy
