@@ -167,6 +167,44 @@ class Overload(Story):
         self.assert_within_limit()
         self.assertEqual(self.alloy.stop(), 0)
 
+    def test_targets_leave_room_for_the_results_of_an_aggregation(self):
+        targets = self.enter(Targets([(f"t{i}", 20000) for i in range(100)]))
+        rule = """prometheus.aggregate "sum" {
+          interval   = "2s"
+          forward_to = [prometheus.remote_write.sink.receiver]
+          rule {
+            match   = "e2e_series"
+            without = ["instance"]
+          }
+        }"""
+        sink = self.enter(Sink())
+        sink.status = 503
+        config = CONFIG.format(targets=targets.listed(), url=sink.write_url).replace("remote_write.sink.", "aggregate.sum.")
+        self.limit = 160 * MIB
+        self.alloy = self.enter(Alloy(self.folder, config + rule, ["--stability.level=experimental"], wrap=["env", f"GOMEMLIMIT={self.limit}"]))
+        eventually(lambda: self.shed() > 0, 60, "scrapes to be left out")
+        eventually(lambda: max(targets.served.values()) >= 6, 60, "several intervals")
+        self.assertGreater(self.metric(r"alloy_prometheus_aggregate_input_series\{[^}]*\}"), 20000)
+        self.assert_within_limit()
+
+    def test_joined_targets_take_little_more_memory_than_the_others(self):
+        labels = {f"__meta_kubernetes_pod_label_app_kubernetes_io_{i}": f"value-{i}" for i in range(30)}
+        groups = [{"targets": [f"10.0.{i // 250}.{i % 250}:80"], "labels": {**labels, "ns": f"n{i % 100}"}} for i in range(10000)]
+        (self.folder / "t.json").write_text(json.dumps(groups))
+        config = """discovery.file "f" { files = ["%s/t.json"] }
+        discovery.relabel "r" { targets = %s }"""
+        joined = 'array.combine_maps(discovery.file.f.targets, [for i in range(100) : {ns = "n" + to_string(i), team = "t"}], ["ns"])'
+        peaks = []
+        for targets in ("discovery.file.f.targets", joined):
+            kept = f'discovery.relabel "k" {{\ntargets = {targets}\nrule {{\nsource_labels = ["__address__"]\nregex = "10.0.0.7:80"\naction = "keep"\n}}\n}}'
+            text = config % (self.folder, "discovery.relabel.k.output") + "\n" + kept
+            with Alloy(self.folder, text, ["--stability.level=experimental"]) as alloy:
+                page = alloy.url("/api/v0/web/components/discovery.relabel.r")
+                eventually(lambda page=page: "10.0.0.7:80" in http(page)[1], what="the targets")
+                self.assertEqual('"team"' in http(page)[1], targets == joined)
+                peaks.append(self.memory(alloy, "VmHWM"))
+        self.assertLess(peaks[1], peaks[0] + 35 * MIB)
+
     def test_pushes_are_refused_while_memory_is_short(self):
         port_line = 'prometheus.receive_http "in" {{\n  http {{\n    listen_port = {port}\n  }}\n' \
                     '  forward_to = []\n}}\n'
