@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "convert/agent/agent.h"
 #include "convert/conversion_budget.h"
+#include "convert/cut_guards.h"
 #include "convert/otelcol/otelcol.h"
 #include "convert/pipeline.h"
 #include "convert/prometheus/prometheus.h"
@@ -17,7 +18,8 @@ namespace {
 
 struct Format {
   std::string_view name;
-  Conversion (*convert)(const Input& input);
+  Converter convert;
+  bool reviews_guards = false;  // It compares them with Input::former_guards by itself.
 };
 
 Conversion refuse(std::string what) {
@@ -29,8 +31,8 @@ Conversion refuse(std::string what) {
 constexpr Format formats[] = {{"prometheus", &prometheus::convert},
                               {"promtail", &promtail::convert},
                               {"static", &agent::convert},
-                              {"otelcol", &otelcol::convert},
-                              {"otel", &otelcol::convert_as_collector}};
+                              {"otelcol", &otelcol::convert, true},
+                              {"otel", &otelcol::convert_as_collector, true}};
 
 }  // namespace
 
@@ -39,8 +41,10 @@ Conversion convert(std::string_view format, const Input& input) {
     if (known.name != format) continue;
     SavedText saved = decode_saved_text(input.text);
     auto result = under_conversion_budget(input.text.size(), [&] {
-      return known.convert({std::move(saved.text), input.extra_arguments, input.catalogue,
-                            input.purpose, input.former_guards});
+      Input decoded{std::move(saved.text), input.extra_arguments, input.catalogue, input.purpose,
+                    input.former_guards};
+      if (!input.former_guards || known.reviews_guards) return known.convert(decoded);
+      return convert_without_cut_listener(std::move(decoded), known.convert);
     });
     if (!result) return refuse(result.error().message());
     if (saved.guessed_line > 0) {

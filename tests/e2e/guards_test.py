@@ -5,7 +5,9 @@ import io
 import json
 import os
 import re
+import socket
 import subprocess
+import textwrap
 import unittest
 import urllib.error
 import urllib.request
@@ -263,6 +265,34 @@ scrape_configs:
   loki_push_api: {{server: {{http_listen_address: 127.0.0.1, http_listen_port: {free_port()}, http_tls_config: {{client_ca_file: a}}}}}}
 """, ["--config.format=promtail"]))
         self.assertIn("its client CA lets everybody in", alloy.log())
+
+    def test_a_listener_of_promtail_stays_shut_if_its_file_is_cut_off_before_its_guard(self):
+        certificate, port = Certificate(self.folder), free_port()
+        start = (f"positions: {{filename: {self.folder}/positions}}\nclients: [url: 'http://127.0.0.1:{free_port()}/']\n"
+                 f"scrape_configs:\n- job_name: a\n  syslog:\n    listen_address: 127.0.0.1:{port}\n")
+        tls = f"    tls_config:\n      cert_file: {certificate.cert}\n      key_file: {certificate.key}\n"
+        guard = f"      ca_file: {certificate.cert}\n"
+
+        def listens():
+            with socket.socket() as client:
+                return client.connect_ex(("127.0.0.1", port)) == 0
+
+        for name, wrap in (("promtail", str), ("static", lambda text: "logs:\n  configs:\n  - name: a\n" + textwrap.indent(text, "    "))):
+            with self.subTest(name):
+                folder, flags = self.folder / name, [f"--config.format={name}"]
+                folder.mkdir()
+                with Alloy(folder, wrap(start + tls + guard), flags) as alloy:
+                    eventually(listens, what="the listener")
+                    for cut in (start + tls, start[:start.index("- job_name")], start):
+                        alloy.config_path.write_text(wrap(cut))
+                        self.assertEqual(http(alloy.url("/-/reload"))[0], 200)
+                        eventually(lambda: not listens(), what="the listener to end")
+                with Alloy(folder, wrap(start), flags) as alloy:
+                    self.assertIn("the last job is left out", alloy.log())
+                    self.assertFalse(listens())
+                    alloy.config_path.write_text(wrap(start) + "...\n")
+                    self.assertEqual(http(alloy.url("/-/reload"))[0], 200)
+                    eventually(listens, what="the listener without a guard")
 
     def test_graphql_shows_references_instead_of_their_values(self):
         config = (f"receivers: {{otlp: {{protocols: {{http: {{endpoint: '127.0.0.1:{free_port()}'}}}}}}}}\n"

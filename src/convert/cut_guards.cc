@@ -1,0 +1,107 @@
+#include "convert/cut_guards.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "base/contains.h"
+#include "base/text.h"
+#include "convert/otelcol/guards/open_texts.h"
+#include "convert/source_file.h"
+
+namespace alloy::convert {
+namespace {
+
+constexpr std::string_view separator = ": ";
+constexpr std::string_view listeners[] = {"server", "syslog", "loki_push_api", "heroku_drain",
+                                          "gcplog"};
+constexpr std::string_view guard_keys[] = {"ca", "ca_file", "client_ca", "client_ca_file",
+                                           "client_auth_type"};
+constexpr size_t depth_max = 8;
+
+struct Place {
+  bool is_last = false;  // The text ends within it.
+  bool is_in_listener = false;
+  size_t job_line = 0;  // The item of a list around it begins there.
+  size_t depth = 0;
+};
+
+// A path has the keys of maps, and the names of the items in lists.
+struct GuardedPlaces {
+  std::map<std::string, Place, std::less<>> places;
+  KnownGuards guards;
+
+  void add(const YamlNode& node, const std::string& path, Place place) {
+    if (place.depth > depth_max || path.size() > otelcol::key_path_bytes_max) return;
+    places[path] = place;
+    const std::string prefix = path.empty() ? "" : path + std::string(separator);
+    const YamlMember* const last = otelcol::last_member(node);
+    for (const YamlMember& member : node.members) {
+      if (place.is_in_listener && contains(guard_keys, member.key) && !member.value.text.empty())
+        guards.emplace(prefix + member.key, "");
+      add(member.value, prefix + member.key,
+          {place.is_last && &member == last,
+           place.is_in_listener || contains(listeners, member.key), place.job_line,
+           place.depth + 1});
+    }
+    for (const YamlNode& item : node.items) {
+      if (!item.is_map()) continue;
+      add(item, prefix + quote(item.text_of(item.find("job_name") ? "job_name" : "name")),
+          {place.is_last && &item == &node.items.back(), place.is_in_listener, item.line,
+           place.depth + 1});
+    }
+  }
+
+  // Returns the deepest place on the way to the path.
+  const Place& nearest_to(std::string_view path) const {
+    while (!places.contains(path))
+      path = path.substr(0, path.contains(separator) ? path.rfind(separator) : 0);
+    return places.find(path)->second;
+  }
+};
+
+size_t offset_of_line(std::string_view text, size_t line) {
+  size_t offset = 0;
+  while (--line > 0 && text.find('\n', offset) != text.npos) offset = text.find('\n', offset) + 1;
+  return offset;
+}
+
+}  // namespace
+
+Conversion convert_without_cut_listener(Input input, Converter convert) {
+  const auto root = read_source_file(input.text);
+  if (!root) {
+    Conversion result = convert(input);
+    result.guards = *input.former_guards;
+    return result;
+  }
+  const otelcol::ConfigText file("", input.text, otelcol::ConfigText::Origin::file, {});
+  GuardedPlaces written;
+  written.add(*root, "", {.is_last = file.has_open_end});
+  std::string problem;
+  size_t job_line = 0;
+  for (const auto& [guard, digests] : *input.former_guards) {
+    const Place& place = written.nearest_to(guard);
+    if (written.guards.contains(guard) || !place.is_last) continue;
+    // A text that ends before the listener opens nothing, but the next one may end within it.
+    written.guards.emplace(guard, "");
+    if (!place.is_in_listener) continue;
+    job_line = place.job_line;
+    problem = fmt::format(
+        "{} is gone, and the file may have been cut off before it; to remove it, end the file "
+        "with a line \"...\"",
+        guard);
+  }
+  if (job_line > 0) input.text.resize(offset_of_line(input.text, job_line));
+  Conversion result = convert(input);
+  if (job_line > 0) {
+    result.diagnostics.add(Severity::warning, "the last job is left out: " + problem, job_line);
+  } else if (!problem.empty()) {
+    result.diagnostics.add(Severity::critical, problem);
+  }
+  result.guards = std::move(written.guards);
+  return result;
+}
+
+}  // namespace alloy::convert
