@@ -13,6 +13,7 @@
 #include "app/reference_mask.h"
 #include "app/run_options.h"
 #include "app/version.h"
+#include "base/linux/signals.h"
 #include "component/load_stop.h"
 #include "components/otelcol/shared/receiving/port_retries.h"
 #include "convert/otelcol/tolerated_mistakes.h"
@@ -107,6 +108,7 @@ struct Reading {
 };
 
 Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
+  postpone_hangups();
   FinishedFiles first_files;
   TRY(auto merged, read_collector_sources(options.sources, &first_files));
   TRY(std::optional<CollectorConfig> first,

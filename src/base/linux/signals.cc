@@ -19,6 +19,13 @@ sigset_t handled_signals() {
 
 }  // namespace
 
+void postpone_hangups() {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, SIGHUP);
+  ASSERT(::pthread_sigmask(SIG_BLOCK, &set, nullptr) == 0);
+}
+
 Signals::Signals() {
   const sigset_t set = handled_signals();
   ASSERT(::pthread_sigmask(SIG_BLOCK, &set, nullptr) == 0);

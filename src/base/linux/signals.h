@@ -8,6 +8,9 @@
 
 namespace alloy {
 
+// Lets a SIGHUP wait for the `Signals` that this thread makes later, instead of ending the process.
+void postpone_hangups();
+
 class Signals {
  public:
   // Blocks SIGHUP, SIGINT and SIGTERM in this thread and those it starts; ignores SIGPIPE.
