@@ -390,6 +390,53 @@ class Surroundings(RulesStory):
             self.assertIn(instance.encode(), body)
             self.assertNotIn(b"level=", body)
 
+    def test_views_drop_rename_and_merge_own_metrics(self):
+        port = free_port()
+        views = [{"selector": {"instrument_name": "otelcol_process_?ptime"}, "stream": {"aggregation": {"drop": {}}}},
+                 {"selector": {"instrument_name": "otelcol_receiver_*"}, "stream": {"aggregation": {"drop": {}}}},
+                 {"selector": {"instrument_name": "otelcol_receiver_accepted_log_records"},
+                  "stream": {"name": "logs.taken", "description": "Taken.", "attribute_keys": {"excluded": ["transport"]}}}]
+        page = {"pull": {"exporter": {"prometheus": {"host": "127.0.0.1", "port": port, "without_units": True}}}}
+        self.run_collector(pipeline("logs", "nop: ") + "  telemetry: "
+                           + json.dumps({"metrics": {"level": "detailed", "views": views, "readers": [page]}}))
+        self.post("logs", ONE_LOG)
+        page = self.get(port, "/metrics")[1]
+        self.assertIn('# HELP logs_taken Taken.\n# TYPE logs_taken counter\nlogs_taken{receiver="otlp"} 1\n', page)
+        self.assertIn("\notelcol_process_memory_rss ", page)
+        self.assertNotRegex(page, "otelcol_process_uptime|otelcol_receiver_")
+        self.assertNotIn("left out", self.collector.log())
+
+    def test_views_know_attributes_with_dots_and_leave_no_former_name(self):
+        port = free_port()
+        views = [{"selector": {"instrument_name": "otelcol_processor_incoming_items"},
+                  "stream": {"name": "items.in", "attribute_keys": {"included": ["otel.signal"]}}},
+                 {"selector": {"instrument_name": "otelcol_processor_*"}, "stream": {"description": "Later."}}]
+        page = {"pull": {"exporter": {"prometheus": {"host": "127.0.0.1", "port": port}}}}
+        config = pipeline("logs", "nop: ", processors=["attributes: {actions: [{key: a, action: delete}]}"])
+        self.run_collector(config + "  telemetry: " + json.dumps({"metrics": {"views": views, "readers": [page]}}))
+        self.post("logs", ONE_LOG)
+        page = self.get(port, "/metrics")[1]
+        self.assertIn('\nitems_in{otel_signal="logs"} 1\n', page)
+        self.assertNotIn("otelcol_processor_incoming_items", page)
+        self.assertIn("a second view of one metric", self.collector.log())
+
+    def test_own_metrics_are_pushed_with_the_preferred_temporality(self):
+        url, requests = self.record()
+        readers = [{"periodic": {"interval": 300, "exporter": {"otlp": {
+            "protocol": "http/protobuf", "endpoint": f"{url}/{preference}", "temporality_preference": preference}}}}
+            for preference in ("cumulative", "delta", "lowmemory")]
+        self.run_collector(pipeline("logs", "nop: ") + "  telemetry: " + json.dumps({"metrics": {"readers": readers}}))
+        self.post("logs", ONE_LOG)
+
+        def temporality(path, name):
+            # The temporality and the mark of a monotonic sum follow its points.
+            pattern = re.compile(name + rb".*?\x10([\x01\x02])\x18\x01", re.S)
+            return eventually(lambda: [found[1][0] for each in requests if each[0] == path and (found := pattern.search(each[2]))])[0]
+
+        delta, cumulative = 1, 2
+        for path, expected in (("/cumulative", [cumulative] * 2), ("/delta", [delta] * 2), ("/lowmemory", [delta, cumulative])):
+            self.assertEqual([temporality(path, name) for name in (b"otelcol_receiver_accepted_log_records", b"otelcol_process_uptime")], expected)
+
 
 class Commands(RulesStory):
     def test_what_can_never_work_fails_a_check_but_still_runs(self):

@@ -9,11 +9,11 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/older_settings.h"
-#include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/settings_account.h"
 #include "convert/otelcol/sources.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/substitutes.h"
+#include "convert/otelcol/telemetry/own_pipelines.h"
 #include "convert/outline.h"
 #include "syntax/literal.h"
 #include "text/digest.h"
@@ -60,7 +60,7 @@ constexpr Outline service_outlines[] = {
      "level encoding development disable_caller disable_stacktrace sampling output_paths "
      "error_output_paths initial_fields processors",
      "disable_zap_resource"},
-    {"service/telemetry/metrics", "telemetry.MetricsConfig", "level readers address", "views"},
+    {"service/telemetry/metrics", "telemetry.MetricsConfig", "level readers address views"},
     {"service/telemetry/traces", "telemetry.TracesConfig", "level processors propagators",
      "limits sampler"},
 };
@@ -455,7 +455,7 @@ Result<> CollectorConverter::convert(std::vector<Component>& components, Diagnos
   for (const auto& [ours, origin] : origins_)
     ids.members.push_back({ours, 0, text_node(origin.second)});
   if (options_.wiring == Wiring::as_collector)
-    identify_own_telemetry(options_.root, reader_.text_map(ids), reader_, components);
+    identify_own_telemetry(options_.root, reader_.text_map(ids), reader_, components, diagnostics);
   // The Collector refuses unknown keys, as a conversion to text does.
   const Purpose purpose = options_.wiring == Wiring::by_name ? options_.purpose : Purpose::text;
   check_outlines(options_.root, service_outlines, purpose, reader_, diagnostics);

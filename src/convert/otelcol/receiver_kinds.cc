@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/kinds.h"
-#include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/substitutes.h"
+#include "convert/otelcol/telemetry/own_pipelines.h"
 
 namespace alloy::convert::otelcol {
 namespace {

@@ -10,10 +10,10 @@
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/guards/missing_guards.h"
-#include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
-#include "convert/otelcol/telemetry.h"
+#include "convert/otelcol/telemetry/own_pipelines.h"
+#include "convert/otelcol/telemetry/telemetry.h"
 
 namespace alloy::convert::otelcol {
 namespace {

@@ -176,7 +176,28 @@ void add_endpoints(MetricFamilies& families, const CollectorIdentity& identity) 
   }
 }
 
+// Returns false if the family is dropped.
+bool apply_view(MetricFamily& family, const CollectorIdentity& identity) {
+  const std::string_view name = collector_name_of(family);
+  const MetricView* const view =
+      name.empty() ? nullptr : find_view(identity.views, without_unit(name));
+  if (view == nullptr || view->drop) return view == nullptr;
+  if (!view->description.empty()) family.help = view->description;
+  if (view->included.empty() && view->excluded.empty()) return true;
+  join_components(family, identity);
+  for (MetricSample& sample : family.samples)
+    std::erase_if(sample.labels,
+                  [&](const MetricLabel& label) { return !view->keeps_attribute(label.first); });
+  add_up_equal_series(family);
+  return true;
+}
+
 }  // namespace
+
+std::string_view CollectorIdentity::name_in_view(std::string_view name) const {
+  const MetricView* const view = find_view(views, without_unit(name));
+  return view != nullptr && !view->name.empty() ? view->name : name;
+}
 
 std::map<std::string, std::string> CollectorIdentity::attributes(const Identity& program) const {
   auto all = resource;
@@ -213,14 +234,19 @@ void add_collector_families(MetricFamilies& families, const CollectorIdentity& i
   for (const auto& [prefix, level] : lowest_levels)
     if (identity.level < level)
       std::erase_if(families, [&](const auto& each) { return each.first.starts_with(prefix); });
+  for (auto each = families.begin(); each != families.end();)
+    each = apply_view(each->second, identity) ? std::next(each) : families.erase(each);
 }
 
 void join_components(MetricFamily& family, const CollectorIdentity& identity) {
-  // The exporter prometheus has such a processor inside, which mustn't add to those of the user.
-  if (family.name.starts_with("otelcol_deltatocumulative_")) {
+  // The exporter prometheus and a reader of deltas have such processors inside, which mustn't add
+  // to those of the user.
+  if (family.name.starts_with("otelcol_deltatocumulative_") ||
+      family.name.starts_with("otelcol_cumulativetodelta_")) {
     std::erase_if(family.samples, [&](const MetricSample& sample) {
       const auto id = identity.ids.find(value_of(sample.labels, "component_id"));
-      return id != identity.ids.end() && id->second.starts_with("prometheus");
+      return id != identity.ids.end() &&
+             (id->second.starts_with("prometheus") || id->second.contains("/@own_"));
     });
   }
   const auto is_ours = [](const MetricLabel& label) {

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "components/otelcol/extension/own_metrics/metric_view.h"
 #include "schema/fields.h"
 #include "services/identity.h"
 
@@ -23,6 +24,7 @@ struct CollectorIdentity {
   std::map<std::string, std::string> ids;
   std::map<std::string, std::string> resource;
   MetricsLevel level = MetricsLevel::detailed;
+  std::vector<MetricView> views;
 
   static constexpr auto schema() {
     using T = CollectorIdentity;
@@ -31,16 +33,20 @@ struct CollectorIdentity {
         optional<&T::resource>("resource",
                                "Attributes of this process. An empty one removes a default."),
         optional<&T::level>("level",
-                            "Leaves out the metrics that a Collector only has at a higher level."));
+                            "Leaves out the metrics that a Collector only has at a higher level."),
+        blocks<&T::views>("view", "Changes the metrics of a Collector that have a name."));
   }
   bool operator==(const CollectorIdentity&) const = default;
 
   // Returns `resource` with its defaults.
   std::map<std::string, std::string> attributes(const Identity& program) const;
+  // Returns the name that a view gives the Collector's metric, or else its own.
+  std::string_view name_in_view(std::string_view name) const;
 };
 
 // Puts the Collector's ids into the labels, and adds those of its families that ours have under
-// other names. Removes those that are above the level.
+// other names. Removes those that are above the level, and applies the views except for their
+// names.
 void add_collector_families(MetricFamilies& families, const CollectorIdentity& identity,
                             WallTime now);
 

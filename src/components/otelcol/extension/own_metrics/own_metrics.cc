@@ -93,6 +93,10 @@ class CollectorPage final : public SelfMetrics {
       if (names_.without_units && without_unit(theirs) != theirs)
         add_renamed(family, std::string(without_unit(theirs)), page);
     }
+    std::erase_if(all, [&](const auto& each) {
+      const std::string_view theirs = collector_name_of(each.second);
+      return !theirs.empty() && names_.identity.name_in_view(theirs) != theirs;
+    });
     if (!names_.exclusive) page.merge(all);
     return page;
   }
@@ -100,6 +104,8 @@ class CollectorPage final : public SelfMetrics {
  private:
   void add_renamed(MetricFamily family, std::string name, MetricFamilies& page) const {
     const std::string_view unit = word_of_unit(collector_unit_of(name));
+    name = exporter_prometheus_endpoint::Naming().label_name(
+        std::string(names_.identity.name_in_view(name)));
     if (!names_.without_units && !name.ends_with(unit)) name.append("_").append(unit);
     if (!names_.without_type_suffix && family.type == MetricType::counter) name += "_total";
     for (MetricSample& sample : family.samples) sample.name.replace(0, family.name.size(), name);

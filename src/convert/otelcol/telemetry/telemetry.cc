@@ -1,4 +1,4 @@
-#include "convert/otelcol/telemetry.h"
+#include "convert/otelcol/telemetry/telemetry.h"
 
 #include <algorithm>
 
@@ -8,8 +8,8 @@
 #include "base/ascii.h"
 #include "base/contains.h"
 #include "convert/otelcol/environment.h"
-#include "convert/otelcol/own_pipelines.h"
 #include "convert/otelcol/settings_reader.h"
+#include "convert/otelcol/telemetry/own_pipelines.h"
 #include "convert/pipeline.h"
 
 namespace alloy::convert::otelcol {
@@ -192,6 +192,9 @@ void convert_telemetry(const YamlNode& root, Wiring wiring, std::vector<Componen
                     "the service/telemetry/metrics/readers configuration is not supported; this "
                     "program's own metrics are at /metrics, and prometheus.exporter.self has them");
   }
+  if (const YamlNode* views = find_path(telemetry, {"metrics", "views"});
+      views != nullptr && wiring == Wiring::by_name)
+    diagnostics.add_ignored("service.telemetry.metrics.views", views->line);
   for (const std::string_view name : {"processors", "propagators"}) {
     const YamlNode* given = find_path(telemetry, {"traces", name});
     if (given == nullptr || (wiring == Wiring::as_collector && is_usual(*given))) continue;

@@ -22,6 +22,6 @@ void build_own_traces(const Substitution& substitution);
 // Gives the resource, and the Collector's ids by ours, to the components that report on the
 // program.
 void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader& reader,
-                            std::vector<Component>& components);
+                            std::vector<Component>& components, Diagnostics& diagnostics);
 
 }  // namespace alloy::convert::otelcol

@@ -1,4 +1,4 @@
-#include "convert/otelcol/own_pipelines.h"
+#include "convert/otelcol/telemetry/own_pipelines.h"
 
 #include <algorithm>
 
@@ -8,6 +8,7 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/kinds.h"
+#include "convert/otelcol/telemetry/metric_views.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -50,6 +51,27 @@ YamlNode own_exporter_settings(const YamlNode& sender, const YamlNode& otlp,
   return node;
 }
 
+// Returns the settings of the processor that makes deltas, if the exporter prefers them.
+std::optional<YamlNode> delta_settings(const YamlNode& otlp, Diagnostics& diagnostics) {
+  const std::string_view preference = otlp.text_of("temporality_preference");
+  if (preference != "delta" && preference != "lowmemory") {
+    if (!preference.empty() && preference != "cumulative")
+      diagnostics.add(
+          Severity::warning,
+          "temporality_preference is none of cumulative, delta, lowmemory, and is left out",
+          otlp.line);
+    return std::nullopt;
+  }
+  YamlNode node{.line = otlp.line};
+  Settings processor(node);
+  processor.set("initial_value", text_node("keep"));
+  if (preference == "delta") return node;
+  // The Collector observes these counters instead of adding to them.
+  processor.at("exclude").set("match_type", text_node("regexp"));
+  processor.at("exclude").set("metrics", list_node({"^otelcol_process_"}, otlp.line));
+  return node;
+}
+
 struct OwnSignal {
   std::string_view name;
   std::string_view list;  // The key of the list in its part of `service.telemetry`.
@@ -68,7 +90,7 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   report_others(member_or_null(sender, "exporter"), {"otlp"}, diagnostics);
   report_others(otlp,
                 {"protocol", "endpoint", "insecure", "certificate", "client_certificate",
-                 "client_key", "headers", "compression", "timeout"},
+                 "client_key", "headers", "compression", "timeout", "temporality_preference"},
                 diagnostics);
   const auto add = [&](Settings map, const std::string& id, YamlNode settings) {
     add_member(map, {id, entry.line, std::move(settings)});
@@ -82,6 +104,11 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   add(root.at("receivers"), receiver, sender);
   YamlNode pipeline{.line = entry.line};
   Settings(pipeline).set("receivers", list_node({receiver}, entry.line));
+  if (const auto deltas = delta_settings(otlp, diagnostics); deltas && signal.name == "metrics") {
+    const std::string processor = "cumulativetodelta/" + name;
+    add(root.at("processors"), processor, *deltas);
+    Settings(pipeline).set("processors", list_node({processor}, entry.line));
+  }
   Settings(pipeline).set("exporters", list_node({exporter}, entry.line));
   add(root.at("service").at("pipelines"), fmt::format("{}/{}", signal.name, name),
       std::move(pipeline));
@@ -133,7 +160,7 @@ void build_own_metrics(const Substitution& s) {
 }
 
 void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader& reader,
-                            std::vector<Component>& components) {
+                            std::vector<Component>& components, Diagnostics& diagnostics) {
   const YamlNode& telemetry = member_or_null(*root.find("service"), "telemetry");
   // The Collector's default is normal, but files without a level have always had all metrics here.
   const std::string level = ascii::lower(member_or_null(telemetry, "metrics").text_of("level"));
@@ -142,6 +169,8 @@ void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader
   YamlNode resource;
   for (const YamlMember& pair : pairs_of(listed != nullptr ? *listed : given))
     Settings(resource).set(pair.key, text_node(pair.value.text));
+  const std::vector<Draft> views =
+      convert_views(member_or_null(member_or_null(telemetry, "metrics"), "views"), diagnostics);
   for (Component& component : components) {
     if (const std::string_view instance = resource.text_of("service.instance.id");
         component.name == "otelcol.connector.signaltometrics" && !instance.empty())
@@ -152,6 +181,7 @@ void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader
     identity.set("ids", ids);
     if (level == "basic" || level == "normal") identity.set("level", Value::string(level));
     if (resource.is_map()) identity.set("resource", reader.text_map(resource));
+    for (const Draft& view : views) identity.add("view", view);
   }
 }
 
