@@ -12,6 +12,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/this_coro.hpp>
 
+#include "base/memory/memory_share.h"
 #include "base/system/file_handle.h"
 
 namespace alloy {
@@ -68,6 +69,11 @@ Result<std::string> read_file(const std::string& path, size_t bytes_max) {
     if (content.size() + static_cast<size_t>(size) > bytes_max) return too_large();
     content.append(buffer, static_cast<size_t>(size));
   }
+}
+
+Result<std::string> read_file(const std::string& path) {
+  constexpr uint64_t bytes_min = 32 << 20;
+  return read_file(path, std::max(bytes_of_share({.bytes_max = file_bytes_max}), bytes_min));
 }
 
 Task<Result<>> watch_directory(std::string directory,

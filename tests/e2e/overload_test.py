@@ -2,6 +2,7 @@
 its limit."""
 import json
 import os
+import random
 import re
 import threading
 import unittest
@@ -204,6 +205,33 @@ class Overload(Story):
                 self.assertEqual('"team"' in http(page)[1], targets == joined)
                 peaks.append(self.memory(alloy, "VmHWM"))
         self.assertLess(peaks[1], peaks[0] + 35 * MIB)
+
+    def test_the_caches_of_patterns_fit_into_the_limit(self):
+        rng = random.Random(1)
+        lines = "".join("".join(rng.choices("0123456789abc ", k=200)) + "\n" for _ in range(2000))
+        (self.folder / "a.log").write_text(lines + "123 timeout0\n")
+        stages = "".join("stage.drop { expression = `\\d{3}.{0,40}timeout%d` }\n" % i for i in range(20))
+        config = """loki.source.file "f" {
+          targets    = [{__path__ = "%s/a.log"}]
+          forward_to = [loki.process.p.receiver]
+        }
+        loki.process "p" {
+          forward_to = []
+          %s
+        }""" % (self.folder, stages)
+        self.limit = 128 * MIB
+        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
+        eventually(lambda: self.metric(r"loki_process_dropped_lines_total\{[^}]*\}") == 1, 60, "the last line")
+        self.assert_within_limit()
+
+    def test_a_file_that_is_larger_than_the_limit_is_not_read(self):
+        path = self.folder / "grows"
+        path.write_text("small\n")
+        self.limit = 128 * MIB
+        self.alloy = self.enter(Alloy(self.folder, 'local.file "f" { filename = "%s" }' % path, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
+        os.truncate(path, 200 * MIB)
+        eventually(lambda: f"larger than {self.limit} bytes" in self.health("local.file.f")["message"], what="the refusal")
+        self.assert_within_limit()
 
     def test_pushes_are_refused_while_memory_is_short(self):
         port_line = 'prometheus.receive_http "in" {{\n  http {{\n    listen_port = {port}\n  }}\n' \

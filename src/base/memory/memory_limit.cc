@@ -26,7 +26,10 @@ std::optional<uint64_t> parse_number(std::string_view text) {
   return value;
 }
 
-std::string read_or_empty(const std::string& path) { return read_file(path).value_or(""); }
+// The usual limit of a file depends on what is found here.
+std::string read_or_empty(const std::string& path) {
+  return read_file(path, file_bytes_max).value_or("");
+}
 
 std::optional<uint64_t> lower(std::optional<uint64_t> a, std::optional<uint64_t> b) {
   if (!a || !b) return a ? a : b;

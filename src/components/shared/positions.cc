@@ -141,7 +141,7 @@ std::string write_positions(const Positions& positions) {
 Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
                                                            outgoing::StoredData* stored) {
   Positions positions;
-  auto text = read_file(path);
+  auto text = read_file(path, file_bytes_max);
   if (!text && text.error().kind() != ErrorKind::not_found)
     return std::unexpected(std::move(text).error());
   if (text) {
@@ -168,7 +168,7 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
 Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
                                                            outgoing::StoredData* stored,
                                                            const std::string& legacy) {
-  auto text = read_file(legacy);
+  auto text = read_file(legacy, file_bytes_max);
   if (!text && text.error().kind() != ErrorKind::not_found)
     return fail(
         fmt::format("legacy positions file {} exists but could not be read, refusing to "

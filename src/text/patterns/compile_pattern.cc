@@ -59,14 +59,37 @@ uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
   return copies * groups * 2 * sizeof(char*);
 }
 
+// RE2 fills the room that a program leaves with a cache, and never gives that back. A short pattern
+// such as \d.{0,40}x fills any room. So each gets what its size explains, and beyond that it is
+// searched without the cache.
+std::shared_ptr<const re2::RE2> make_program(const std::string& source, uint64_t bytes_max) {
+  constexpr uint64_t cache_bytes_max = 32 << 20;
+  constexpr uint64_t room_min = 256 << 10;
+  constexpr uint64_t room_per_source_byte = 2048;
+  constexpr uint64_t room_per_instruction = 512;  // With less, RE2 uses no cache at all.
+  const uint64_t least = bytes_of_share({.parts = 512, .bytes_max = 1 << 20});
+  const uint64_t most = bytes_of_share({.parts = 16, .bytes_max = cache_bytes_max});
+  uint64_t room = std::max(std::clamp(source.size() * room_per_source_byte, least, most), room_min);
+  re2::RE2::Options options;
+  options.set_log_errors(false);
+  while (true) {
+    options.set_max_mem(static_cast<int64_t>(std::min(room, bytes_max)));
+    auto program = std::make_shared<const re2::RE2>(source, options);
+    const uint64_t wanted = program->error_code() == re2::RE2::ErrorPatternTooLarge
+                                ? 8 * room
+                                : std::min(instructions_of(*program) * room_per_instruction, most);
+    if (wanted <= room || room >= bytes_max) return program;
+    room = wanted;
+  }
+}
+
 // Only large programs are shared, since threads that search with the same one share a lock.
-std::shared_ptr<const re2::RE2> find_or_make_program(const std::string& source,
-                                                     const re2::RE2::Options& options) {
+std::shared_ptr<const re2::RE2> find_or_make_program(const std::string& source, int64_t bytes_max) {
   constexpr int shared_instructions_min = 1000;
   static auto& in_use = *new PatternsInUse();  // Threads may compile while the program ends.
-  const std::string key = fmt::format("{} {}", options.max_mem(), source);
+  const std::string key = fmt::format("{} {}", bytes_max, source);
   if (auto known = in_use.find(key)) return known;
-  auto program = std::make_shared<const re2::RE2>(source, options);
+  auto program = make_program(source, static_cast<uint64_t>(bytes_max));
   if (program->ProgramSize() >= shared_instructions_min) in_use.add(key, program);
   return program;
 }
@@ -119,14 +142,11 @@ void KeptPatterns::keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64
 Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
                                                         int64_t bytes_max) {
   CompilationStop::throw_if_reached();
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  options.set_max_mem(bytes_max);
   EvaluationBudget* const budget = ThreadBudget::current();
   const PatternCost cost = estimate_cost(source);
   if (budget == nullptr) {
     TRY(check_limits(cost));
-    auto pattern = find_or_make_program(source, options);
+    auto pattern = find_or_make_program(source, bytes_max);
     CompilationStop::count(std::max(instructions_of(*pattern), cost.steps / steps_per_instruction));
     return pattern;
   }
@@ -138,8 +158,7 @@ Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& sourc
     return refuse();
   // While it compiles, RE2 takes several times the size of the program.
   const auto room = std::max(static_cast<int64_t>(budget->bytes_left() / 8), pattern_bytes_usual);
-  options.set_max_mem(std::min(bytes_max, room));
-  auto pattern = find_or_make_program(source, options);
+  auto pattern = find_or_make_program(source, std::min(bytes_max, room));
   const bool is_too_large = pattern->error_code() == re2::RE2::ErrorPatternTooLarge;
   if (is_too_large && room < bytes_max) budget->require_bytes(UINT64_MAX);
   const uint64_t instructions = instructions_of(*pattern);

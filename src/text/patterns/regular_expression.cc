@@ -90,11 +90,7 @@ Result<RegularExpression> RegularExpression::create(std::string_view source) {
   std::vector<std::string> names;
   TRY(const std::string adapted, as_re2(source, names));
   const std::string anchored = "^(?s:" + adapted + ")$";
-  TRY(auto expression, compile_pattern(anchored));
-  // RE2 fills what a program leaves of the room with its cache, so only large ones get more room.
-  if (expression->error_code() == re2::RE2::ErrorPatternTooLarge) {
-    TRY(expression, compile_pattern(anchored, 8 * pattern_bytes_usual));
-  }
+  TRY(auto expression, compile_pattern(anchored, 8 * pattern_bytes_usual));
   if (!expression->ok()) {
     return fail(regexp_error(*expression), ErrorKind::invalid);
   }

@@ -110,7 +110,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   Gauge& last_accessed_;
   Arguments arguments_;
   int updates_ = 0;
-  std::string published_;
+  size_t published_hash_ = 0;
   bool is_readable_ = false;
   std::atomic<bool> is_poll_due_ = false;
   std::string behind_links_;
@@ -162,7 +162,7 @@ Task<Result<std::string>> File::read(std::string filename, FileSnapshotPointer f
 void File::publish(std::string content) {
   const auto now = std::chrono::floor<std::chrono::seconds>(clock().wall());
   last_accessed_.set(static_cast<double>(now.time_since_epoch().count()));
-  published_ = content;
+  published_hash_ = std::hash<std::string>()(content);
   is_readable_ = true;
   set_exports({.content = {std::move(content), arguments_.is_secret}});
   report_healthy("read file");
@@ -171,7 +171,8 @@ void File::publish(std::string content) {
 // Takes note of what a detector made it read.
 void File::notice(Result<std::string> content) {
   if (content) {
-    if (!is_readable_ || *content != published_) publish(*std::move(content));
+    if (!is_readable_ || std::hash<std::string>()(*content) != published_hash_)
+      publish(*std::move(content));
     return;
   }
   is_readable_ = false;

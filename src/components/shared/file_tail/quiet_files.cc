@@ -181,7 +181,7 @@ std::vector<ReadMark> QuietFiles::find(const FoundFile& file, ReadMarks& heir) {
 
 void QuietFiles::import(const std::string& folder) {
   const std::string path = folder + "/quiet_files";
-  const auto text = read_file(path);
+  const auto text = read_file(path, file_bytes_max);
   if (!text) return;
   std::istringstream lines(*text);
   const MutexLock lock(mutex_);

@@ -79,7 +79,7 @@ RouteHistory::RouteHistory(const Options& component)
   if (stored_ == nullptr) return;
   path_ = std::filesystem::path(stored_->crash_folder()).replace_filename("routes") /
           sha256_hex(component.global_id()).substr(0, 16);
-  saved_ = read_file(path_).value_or("");
+  saved_ = read_file(path_, file_bytes_max).value_or("");
   for (ProtobufReader list(saved_); list.next();) {
     KnownRoute& route = routes_.emplace_back();
     for (ProtobufReader parts(list.bytes()); parts.next();) {

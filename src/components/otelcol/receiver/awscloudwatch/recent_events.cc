@@ -32,7 +32,7 @@ Result<> RecentEvents::leave(const std::string& folder, const BySelection& all) 
 }
 
 RecentEvents::BySelection RecentEvents::take(const std::string& folder) {
-  const std::string bytes = read_file(recent_path(folder)).value_or("");
+  const std::string bytes = read_file(recent_path(folder), file_bytes_max).value_or("");
   std::error_code ignored;
   std::filesystem::remove(recent_path(folder), ignored);
   BySelection all;

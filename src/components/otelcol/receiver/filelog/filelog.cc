@@ -247,7 +247,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     using file_tail::Compression;
     for (const std::string& database : checkpoint_paths(*arguments.storage)) {
       if (const auto info = inspect(database); !info || !info->is_regular) continue;
-      const auto bytes = read_file(database);
+      const auto bytes = read_file(database, file_bytes_max);
       const auto checkpoints = bytes ? parse_checkpoints(*bytes) : std::unexpected(bytes.error());
       if (!checkpoints) {
         logger().warn("can't take over the positions of another program",

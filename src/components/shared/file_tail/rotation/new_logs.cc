@@ -22,7 +22,7 @@ Result<> NewLogs::add(const PositionKey& key) {
 
 std::vector<PositionKey> NewLogs::candidates() const {
   const SerialLock lock(file_mutex_);
-  const std::string text = read_file(path_).value_or("");
+  const std::string text = read_file(path_, file_bytes_max).value_or("");
   std::vector<PositionKey> keys;
   std::string_view before;
   for (const std::string_view part : split(text, '\0')) {
@@ -42,7 +42,7 @@ Result<> NewLogs::remove_first(size_t bytes) {
   const SerialLock lock(file_mutex_);
   const auto info = inspect(path_);
   if (info && std::cmp_greater(info->size, bytes)) {
-    TRY(const std::string text, read_file(path_));
+    TRY(const std::string text, read_file(path_, file_bytes_max));
     return replace_private_file(path_, text.substr(std::min(bytes, text.size())));
   }
   if (info && ::unlink(path_.c_str()) != 0)
