@@ -47,8 +47,12 @@ class MemoryBudget {
   bool reserve(uint64_t bytes);
   void release(uint64_t bytes) { reserved_bytes_ -= bytes; }
   // Tells whether more series would take the memory that some Headroom stands for.
-  bool is_headroom_short() { return room() < headroom_bytes_.load(std::memory_order_relaxed); }
-  // Tells whether reserve() has failed since the last call.
+  bool is_headroom_short() {
+    const bool is_short = room() < headroom_bytes_.load(std::memory_order_relaxed);
+    if (is_short) has_refused_ = true;
+    return is_short;
+  }
+  // Tells whether reserve() has failed, or headroom was short, since the last call.
   bool take_shortage() { return has_refused_.exchange(false); }
 
   // Registers a callback that frees memory. It is called repeatedly while memory is tight and the
