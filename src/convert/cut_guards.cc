@@ -14,42 +14,56 @@ namespace alloy::convert {
 namespace {
 
 constexpr std::string_view separator = ": ";
-constexpr std::string_view listeners[] = {"server", "syslog", "loki_push_api", "heroku_drain",
-                                          "gcplog"};
-constexpr std::string_view guard_keys[] = {"ca", "ca_file", "client_ca", "client_ca_file",
-                                           "client_auth_type"};
+constexpr std::string_view listeners[] = {"server",       "syslog", "loki_push_api",
+                                          "heroku_drain", "gcplog", "receivers"};
 constexpr size_t depth_max = 8;
+
+// Returns an empty text for what is no guard. A CA is the same guard in a file as in the text.
+std::string_view guard_name_of(const YamlMember& member) {
+  if (member.value.text.empty() || member.value.text == "NoClientCert") return "";
+  if (member.key == "ca" || member.key == "ca_file") return "ca_file";
+  if (member.key == "client_ca" || member.key == "client_ca_file") return "client_ca_file";
+  return member.key == "client_auth_type" ? "client_auth_type" : "";
+}
 
 struct Place {
   bool is_last = false;  // The text ends within it.
   bool is_in_listener = false;
   size_t job_line = 0;  // The item of a list around it begins there.
   size_t depth = 0;
+  bool is_in_nameless_job = false;
 };
 
 // A path has the keys of maps, and the names of the items in lists.
 struct GuardedPlaces {
   std::map<std::string, Place, std::less<>> places;
   KnownGuards guards;
+  // With sorted keys, a listener stands before the name of its job. So this one may be any job.
+  size_t nameless_last_job_line = 0;
 
   void add(const YamlNode& node, const std::string& path, Place place) {
     if (place.depth > depth_max || path.size() > otelcol::key_path_bytes_max) return;
     places[path] = place;
+    if (place.is_last && place.is_in_listener && place.is_in_nameless_job)
+      nameless_last_job_line = place.job_line;
     const std::string prefix = path.empty() ? "" : path + std::string(separator);
     const YamlMember* const last = otelcol::last_member(node);
     for (const YamlMember& member : node.members) {
-      if (place.is_in_listener && contains(guard_keys, member.key) && !member.value.text.empty())
-        guards.emplace(prefix + member.key, "");
+      // Promtail's own server isn't started.
+      if (member.key == "server" && node.find("scrape_configs") != nullptr) continue;
+      if (const auto name = guard_name_of(member); place.is_in_listener && !name.empty())
+        guards.emplace(prefix + std::string(name), "");
       add(member.value, prefix + member.key,
           {place.is_last && &member == last,
-           place.is_in_listener || contains(listeners, member.key), place.job_line,
-           place.depth + 1});
+           place.is_in_listener || contains(listeners, member.key), place.job_line, place.depth + 1,
+           place.is_in_nameless_job});
     }
     for (const YamlNode& item : node.items) {
       if (!item.is_map()) continue;
-      add(item, prefix + quote(item.text_of(item.find("job_name") ? "job_name" : "name")),
+      const std::string_view name = item.text_of(item.find("job_name") ? "job_name" : "name");
+      add(item, prefix + quote(name),
           {place.is_last && &item == &node.items.back(), place.is_in_listener, item.line,
-           place.depth + 1});
+           place.depth + 1, name.empty()});
     }
   }
 
@@ -86,8 +100,8 @@ Conversion convert_without_cut_listener(Input input, Converter convert) {
     if (written.guards.contains(guard) || !place.is_last) continue;
     // A text that ends before the listener opens nothing, but the next one may end within it.
     written.guards.emplace(guard, "");
-    if (!place.is_in_listener) continue;
-    job_line = place.job_line;
+    if (!place.is_in_listener && written.nameless_last_job_line == 0) continue;
+    job_line = place.is_in_listener ? place.job_line : written.nameless_last_job_line;
     problem = fmt::format(
         "{} is gone, and the file may have been cut off before it; to remove it, end the file "
         "with a line \"...\"",

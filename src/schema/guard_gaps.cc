@@ -53,6 +53,12 @@ std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& 
   if (const auto* choice = syntax::as<syntax::ConditionalExpression>(whole))
     return {choice->condition, holds(choice->condition) ? choice->when_true : choice->when_false};
   if (const auto* pair = syntax::as<syntax::BinaryExpression>(whole)) {
+    if (pair->operation == syntax::TokenKind::equal ||
+        pair->operation == syntax::TokenKind::not_equal) {
+      // A comparison of texts may ask on purpose whether a variable is set.
+      const auto left = evaluate(*pair->left, evaluation);
+      if (left && left->type() == ValueType::boolean) return {pair->left, pair->right};
+    }
     const bool is_or = pair->operation == syntax::TokenKind::logical_or;
     if (!is_or && pair->operation != syntax::TokenKind::logical_and) return {};
     if (holds(pair->left) == is_or) return {pair->left};

@@ -103,6 +103,25 @@ class Sources(CollectorStory):
         self.assertEqual(self.collector.stop(60), 0)
         self.assertIn("context canceled", self.collector.log())
 
+    def test_a_hangup_waits_for_the_first_download(self):
+        is_asked, may_answer = threading.Event(), threading.Event()
+
+        def answer():
+            is_asked.set()
+            may_answer.wait()
+            return 200, b"{}"
+
+        def hang_up():
+            is_asked.wait()
+            eventually(lambda: hasattr(self, "collector"))
+            self.collector.child.send_signal(signal.SIGHUP)
+            may_answer.set()
+        url = self.serve(answer)
+        self.addCleanup(may_answer.set)
+        threading.Thread(target=hang_up, daemon=True).start()
+        self.run_collector(config("nop", {}), NO_METRICS, f"--config={url}")
+        eventually(lambda: "config reloaded" in self.collector.log())
+
     def test_a_source_that_is_cut_off_does_not_erase_the_guard_of_an_earlier_one(self):
         text = config("nop", {}, auth={"authenticator": "bearertokenauth"})
         text = text.replace('"service": {', '"service": {"extensions": ["health_check", "bearertokenauth"], ')

@@ -4,6 +4,7 @@ import hashlib
 import io
 import json
 import os
+import pathlib
 import re
 import socket
 import subprocess
@@ -283,7 +284,11 @@ scrape_configs:
                 folder.mkdir()
                 with Alloy(folder, wrap(start + tls + guard), flags) as alloy:
                     eventually(listens, what="the listener")
-                    for cut in (start + tls, start[:start.index("- job_name")], start):
+                    alloy.config_path.write_text(wrap(start + tls + f"      ca: {json.dumps(pathlib.Path(certificate.cert).read_text())}\n"))
+                    self.assertEqual(http(alloy.url("/-/reload"))[0], 200)
+                    self.assertNotIn("the last job is left out", alloy.log())
+                    nameless = start.replace("job_name: a\n  ", "")
+                    for cut in (start + tls, start[:start.index("- job_name")], nameless, start):
                         alloy.config_path.write_text(wrap(cut))
                         self.assertEqual(http(alloy.url("/-/reload"))[0], 200)
                         eventually(lambda: not listens(), what="the listener to end")

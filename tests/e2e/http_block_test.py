@@ -177,7 +177,7 @@ class Auth(Story):
 
     def test_an_operator_does_not_hide_that_the_meaning_of_a_filter_is_unset(self):
         unset = 'to_bool(sys.env("NOT_SET_ANYWHERE"))'
-        for meaning in (f"!{unset}", f"(true && {unset})", f"if {unset} then true else false"):
+        for meaning in (f"!{unset}", f"(true && {unset})", f"{unset} == true", f"false != {unset}", f"if {unset} then true else false"):
             with self.subTest(meaning):
                 self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
                 statuses = self.statuses(f'filter {{\n paths = ["/metrics"]\n authenticate_matching_paths = {meaning}\n }}')
