@@ -222,6 +222,7 @@ class Overload(Story):
         self.limit = 128 * MIB
         self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
         eventually(lambda: self.metric(r"loki_process_dropped_lines_total\{[^}]*\}") == 1, 60, "the last line")
+        self.assertEqual(self.metric(r"alloy_loki_process_too_costly_lines_total\{[^}]*\}"), 0)
         self.assert_within_limit()
 
     def test_a_file_that_is_larger_than_the_limit_is_not_read(self):

@@ -60,14 +60,14 @@ uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
 }
 
 // RE2 fills the room that a program leaves with a cache, and never gives that back. A short pattern
-// such as \d.{0,40}x fills any room. So each gets what its size explains, and beyond that it is
-// searched without the cache.
+// such as \d.{0,40}x fills any room, and is several times slower in a small one. So the room
+// follows the memory limit, and the size of a large pattern.
 std::shared_ptr<const re2::RE2> make_program(const std::string& source, uint64_t bytes_max) {
   constexpr uint64_t cache_bytes_max = 32 << 20;
   constexpr uint64_t room_min = 256 << 10;
   constexpr uint64_t room_per_source_byte = 2048;
   constexpr uint64_t room_per_instruction = 512;  // With less, RE2 uses no cache at all.
-  const uint64_t least = bytes_of_share({.parts = 512, .bytes_max = 1 << 20});
+  const uint64_t least = bytes_of_share({.parts = 128, .bytes_max = 16 << 20});
   const uint64_t most = bytes_of_share({.parts = 16, .bytes_max = cache_bytes_max});
   uint64_t room = std::max(std::clamp(source.size() * room_per_source_byte, least, most), room_min);
   re2::RE2::Options options;
