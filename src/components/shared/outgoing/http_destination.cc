@@ -48,6 +48,7 @@ Result<> check_not_diverted(const net::Response& response) {
 Task<Answer> Destination::send(Attempt attempt, StopToken stop) const {
   queue::Record& record = *attempt.record;
   net::Request request{.method = "POST", .url = url, .headers = headers, .timeout = timeout};
+  request.expect_receipt();
   observer->prepare(attempt, request);
   if (attempt.is_empty) request.body = nothing_in_snappy;
   if (attempt.number > 0 && announces_retries)

@@ -102,7 +102,8 @@ bool AnswerReceiver::finish_head() {
             ? encoding == "gzip"
             : equals_ignoring_case(encoding, "gzip") || equals_ignoring_case(encoding, "x-gzip");
     if (is_gzip) {
-      decoder_ = request_.on_body ? make_gzip_decoder() : make_whole_gzip_decoder();
+      decoder_ =
+          request_.on_body || request_.cuts_body ? make_gzip_decoder() : make_whole_gzip_decoder();
     } else if (request_.decoding == Decoding::gzip_zstd && equals_ignoring_case(encoding, "zstd")) {
       decoder_ = make_zstd_decoder();
     }
@@ -110,7 +111,7 @@ bool AnswerReceiver::finish_head() {
   if (decoder_) {
     response_.headers.remove("Content-Encoding");
     response_.headers.remove("Content-Length");
-  } else if (!request_.on_body) {
+  } else if (!request_.on_body && !request_.cuts_body) {
     uint64_t size = 0;
     const std::string_view text = response_.headers.get("Content-Length");
     std::from_chars(text.data(), text.data() + text.size(), size);
@@ -128,12 +129,14 @@ bool AnswerReceiver::receive_body(std::string_view piece) {
     return !has_enough_;
   }
   Result<> taken = decoder_ ? decoder_->decode(piece, sink_) : sink_.write(piece);
-  has_enough_ = holds_error_text_ && response_.body.size() > error_text_max;
+  has_enough_ = (holds_error_text_ && response_.body.size() > error_text_max) ||
+                (request_.cuts_body && !taken && taken.error().kind() == ErrorKind::full);
   return !has_enough_ && keep(std::move(taken));
 }
 
 bool AnswerReceiver::receive_body_in_place(size_t size, const Fill& fill) {
-  if (is_redirect_ || decoder_ || request_.on_body || size > sink_.room()) return true;
+  if (is_redirect_ || decoder_ || request_.on_body || request_.cuts_body || size > sink_.room())
+    return true;
   return keep(sink_.write_with(std::min<size_t>(size, reserve_max), [&](char* place, size_t room) {
     const size_t written = fill(place, std::min(size, room));
     response_.wire_size += written;

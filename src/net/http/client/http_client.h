@@ -53,6 +53,8 @@ struct Request {
   // Limits the decoded response; a larger one fails (full). 0 means no limit with on_body, and
   // otherwise 512 MiB.
   size_t body_size_max = 256 << 20;
+  // A larger response is cut instead. See expect_receipt().
+  bool cuts_body = false;
   Decoding decoding = Decoding::gzip;
   // A success may hold errors too, so the request's credentials are hidden in any answer.
   bool success_has_errors = false;
@@ -69,6 +71,13 @@ struct Request {
   std::function<Result<>(const Response&)> on_head;
   // Decides when more of the body may be read; null means always.
   std::shared_ptr<Throttle> throttle;
+
+  // For deliveries, of which many are under way at once: the status counts even if the body has no
+  // end. `further_bytes` are for a receipt that comments on each item.
+  void expect_receipt(size_t further_bytes = 0) {
+    body_size_max = std::min(body_size_max, (size_t{1} << 20) + further_bytes);
+    cuts_body = true;
+  }
 };
 
 class HttpClient {

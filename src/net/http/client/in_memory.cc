@@ -29,7 +29,7 @@ Task<Result<>> answer(Handler handler, ServerRequest request, AnswerReceiver* re
   if (response.stream) {
     auto written = co_await response.stream(std::make_shared<ReceiverWriter>(*receiver));
     // The receiver reports its own errors.
-    if (!written && !receiver->error()) co_return fail("unexpected EOF");
+    if (!written && !receiver->error() && !receiver->has_enough()) co_return fail("unexpected EOF");
   } else if (!response.body.empty()) {
     receiver->receive_body(response.body);
   }

@@ -130,6 +130,7 @@ class BucketSender final : public PieceWriter {
                            aws::escape(name, "/")),
         .body = *body,
         .timeout = arguments_.timeout};
+    request.expect_receipt();
     // Archives for Sumo Logic stay compressed when they are downloaded.
     if (!upload_.compression.empty() && upload_.marshaler != Marshaler::sumo_ic) {
       request.headers.add("Content-Encoding", upload_.compression);

@@ -150,6 +150,7 @@ class DatadogSender final : public PieceWriter {
                          .url = *url + payload->path,
                          .body = payload->body,
                          .timeout = arguments_.client.timeout};
+    request.expect_receipt();
     request.headers.set("DD-API-KEY", arguments_.api.api_key.value);
     request.headers.set("Content-Type", payload->content_type);
     std::string packed;

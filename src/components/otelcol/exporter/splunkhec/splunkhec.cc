@@ -96,6 +96,7 @@ class HecSender final : public PieceWriter {
     }
     net::Request request{
         .method = "POST", .url = parts_.url, .body = post->body, .timeout = timeout_};
+    request.expect_receipt();
     add_credentials(request, post->token);
     request.headers.set("Content-Type", "application/json");
     request.headers.set("Connection", "keep-alive");

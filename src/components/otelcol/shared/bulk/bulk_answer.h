@@ -11,7 +11,8 @@ namespace alloy::otelcol {
 
 // A request with this query gets only the parts of the response that are read here.
 inline constexpr std::string_view bulk_answer_query =
-    "filter_path=items.*.status,items.*.error.type,items.*.error.reason";
+    "filter_path=items.*.status,items.*.error.type,items.*.error.reason,"
+    "items.*.error.caused_by.reason";
 
 struct BulkResult {
   enum class Fate : unsigned char { stored, try_again, refused };

@@ -185,12 +185,15 @@ class BulkSender final : public PieceWriter {
                                                              const otlp::ClientContext* client,
                                                              StopToken stop) {
     Result<net::Response> response = fail("");
+    // The error about a document may quote it, also in its cause.
+    const size_t receipt_bytes = count * (2 << 10) + 2 * body.size();
     const size_t first = turn_++;
     for (size_t i = 0; i < urls_.size() && !response; ++i) {
       response = co_await poster_->send({.url = urls_[(first + i) % urls_.size()],
                                          .body = body,
                                          .content_type = "application/x-ndjson",
-                                         .client = client},
+                                         .client = client,
+                                         .further_receipt_bytes = receipt_bytes},
                                         stop);
     }
     static constexpr int permanent[] = {400, 413};

@@ -28,6 +28,7 @@ Task<Result<net::Response>> HttpPoster::send(Post post, StopToken stop) {
     request.headers.add("Content-Encoding", content_encoding_);
   }
   request.success_has_errors = true;
+  request.expect_receipt(post.further_receipt_bytes);
   // The user's headers replace the usual ones. Credentials come later, because some are signatures.
   for (const auto& [name, value] : arguments_.headers) request.headers.set(name, value);
   if (const std::string cookies = cookies_.header(); !cookies.empty()) {
