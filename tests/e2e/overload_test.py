@@ -234,6 +234,27 @@ class Overload(Story):
         eventually(lambda: f"larger than {self.limit} bytes" in self.health("local.file.f")["message"], what="the refusal")
         self.assert_within_limit()
 
+    def test_a_scrape_leaves_room_for_the_processors_behind_it(self):
+        targets = self.enter(Targets([("large", 200000)]))
+        config = """prometheus.scrape "s" {
+          targets         = [%s]
+          forward_to      = [otelcol.receiver.prometheus.p.receiver]
+          scrape_interval = "3s"
+          scrape_timeout  = "3s"
+        }
+        otelcol.receiver.prometheus "p" {
+          output { metrics = [otelcol.processor.groupbyattrs.g.input] }
+        }
+        otelcol.processor.groupbyattrs "g" {
+          keys = ["number"]
+          output { metrics = [otelcol.exporter.prometheus.e.input] }
+        }
+        otelcol.exporter.prometheus "e" { forward_to = [] }""" % targets.listed()
+        self.limit = 160 * MIB
+        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
+        eventually(lambda: self.metric(r"otelcol_receiver_prometheus_accepted_points_total\{[^}]*\}") > 600000, 60, "three scrapes")
+        self.assertLess(self.memory(self.alloy, "VmHWM"), self.limit)
+
     def test_pushes_are_refused_while_memory_is_short(self):
         port_line = 'prometheus.receive_http "in" {{\n  http {{\n    listen_port = {port}\n  }}\n' \
                     '  forward_to = []\n}}\n'

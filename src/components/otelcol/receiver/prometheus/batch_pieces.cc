@@ -82,8 +82,8 @@ size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStor
   return std::max(samples_min, bytes / std::max(all / samples, sample_bytes_min));
 }
 
-std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& store,
-                               size_t samples_max, ScopeInfo scope_info) {
+std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& store, PieceSizes sizes,
+                               ScopeInfo scope_info) {
   const auto name_of = [&](const Series* series) {
     return store.label(*series, metric_name_label);
   };
@@ -94,11 +94,12 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
   size_t room = 0;  // What is left in the last piece.
   for (auto& [name, range] : ranges) {
     if (range.samples > room) {
-      range.count = (range.samples + samples_max - 1) / samples_max;
+      if (range.samples > sizes.whole_metric_max)
+        range.count = (range.samples + sizes.samples - 1) / sizes.samples;
       count += range.count;
-      room = range.count * samples_max;
+      room = sizes.samples;
     }
-    room = range.count > 1 ? 0 : room - range.samples;
+    room -= std::min(room, range.samples);
     range.first = count - range.count;
   }
   std::vector<BatchPiece> pieces(count);

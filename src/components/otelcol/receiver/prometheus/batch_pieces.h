@@ -19,9 +19,13 @@ size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStor
 // The Collector's rules make an ordinary metric of `otel_scope_info`.
 enum class ScopeInfo : unsigned char { describes_scope, is_metric };
 
-// Returns pieces of about `samples_max`. A metric stays whole unless it is larger than that, since
-// processors may add up its points. A point always does, and each piece describes its resources.
-std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& store,
-                               size_t samples_max, ScopeInfo scope_info);
+struct PieceSizes {
+  size_t samples = 0;
+  size_t whole_metric_max = 0;  // Processors may add up the points of a metric.
+};
+
+// A point always stays whole, and each piece describes its resources.
+std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& store, PieceSizes sizes,
+                               ScopeInfo scope_info);
 
 }  // namespace alloy::otelcol::receiver_prometheus

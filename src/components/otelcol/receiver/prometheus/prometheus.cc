@@ -55,7 +55,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       : ExportedReceiver(options.global_id() + ".receiver"),
         store_(options.services.get<SeriesStore>()),
         version_(options.services.get<Identity>().version),
-        piece_bytes_(piece_bytes_of(options.services.find<MemoryBudget>())),
+        memory_(options.services.find<MemoryBudget>()),
         dropped_(counter_of_dropped(options, "second_time_or_no_bound")),
         too_wide_(counter_of_dropped(options, "too_wide")),
         without_count_(counter_of_dropped(options, "no_count")),
@@ -83,11 +83,18 @@ class Converter final : public ExportedReceiver<MetricBatch>,
         flow::lost(flow::metrics), {{"reason", std::string(reason)}});
   }
 
-  // A piece takes about an eighth of the memory limit while it is converted.
-  static uint64_t piece_bytes_of(const MemoryBudget* memory) {
-    constexpr uint64_t bytes_min = 5'120'000;
-    if (memory == nullptr || memory->limit() == 0) return UINT64_MAX;
-    return std::max(memory->limit() / 8, bytes_min);
+  // The processors behind it take several times what a piece takes here, so the pieces of a scrape
+  // follow the free memory. Which metrics stay whole mustn't depend on that, nor how a client's
+  // next attempt is divided.
+  PieceSizes piece_sizes(const MetricBatch& batch) const {
+    if (memory_ == nullptr || memory_->limit() == 0) return {SIZE_MAX, SIZE_MAX};
+    const auto samples_for = [&](uint64_t memory_bytes) {
+      constexpr uint64_t bytes_min = 5'120'000;
+      return samples_within(std::max(memory_bytes / 8, bytes_min), batch, store_);
+    };
+    const size_t whole_max = samples_for(memory_->limit());
+    return {.samples = batch.delivery ? whole_max : samples_for(memory_->room()),
+            .whole_metric_max = whole_max};
   }
 
   Result<> take(const MetricBatch& batch) override {
@@ -99,12 +106,12 @@ class Converter final : public ExportedReceiver<MetricBatch>,
         known_.learn(told, family_name(store_.label(*told.series, metric_name_label)));
       }
     }
-    const size_t piece_samples = samples_within(piece_bytes_, batch, store_);
-    if ((batch.samples.size() + batch.histograms.size()) / 2 <= piece_samples)
+    const PieceSizes sizes = piece_sizes(batch);
+    if ((batch.samples.size() + batch.histograms.size()) / 2 <= sizes.whole_metric_max)
       return convert(batch);
     Result<> first_error;
     size_t number = 0;
-    for (const BatchPiece& piece : divide(batch, store_, piece_samples, scope_info)) {
+    for (const BatchPiece& piece : divide(batch, store_, sizes, scope_info)) {
       Result<> taken = pass_part(batch.delivery, {this, number++}, [&] {
         MetricBatch part = batch;
         part.samples = piece.samples;
@@ -156,7 +163,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
 
   SeriesStore& store_;
   const std::string version_;
-  const uint64_t piece_bytes_;
+  MemoryBudget* const memory_;
   Counter& dropped_;
   Counter& too_wide_;
   Counter& without_count_;

@@ -88,8 +88,12 @@ TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
     f.add(i < 30 ? "one" : "two_" + std::to_string(i % 2), -1, {{"pod", pod}});
   }
   size_t samples = 0;
-  const auto pieces = receiver_prometheus::divide({.samples = f.samples}, f.store, 50,
-                                                  receiver_prometheus::ScopeInfo::describes_scope);
+  size_t piece_samples = 50;
+  SUBCASE("with plenty of memory") {}
+  SUBCASE("with little memory") { piece_samples = 25; }
+  const auto pieces = receiver_prometheus::divide(
+      {.samples = f.samples}, f.store, {.samples = piece_samples, .whole_metric_max = 50},
+      receiver_prometheus::ScopeInfo::describes_scope);
   for (const auto& piece : pieces) {
     std::map<double, int> counts;
     for (const Sample& sample : std::span(piece.samples).first(piece.samples.size() - 1))
@@ -98,7 +102,7 @@ TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
     for (const auto& [value, count] : counts) CHECK((value < 0 ? count >= 30 : count == 2));
     samples += piece.samples.size() - 1;
   }
-  CHECK(pieces.size() == 7);
+  CHECK(pieces.size() == 3 + 200 / piece_samples);
   CHECK(samples == 300);
 }
 
