@@ -1,6 +1,7 @@
 #include "text/patterns/compile_pattern.h"
 
 #include <algorithm>
+#include <random>
 #include <stdexcept>
 
 #include <fmt/format.h>
@@ -83,14 +84,19 @@ std::shared_ptr<const re2::RE2> make_program(const std::string& source, uint64_t
   }
 }
 
-// Only large programs are shared, since threads that search with the same one share a lock.
+// Threads that search with the same program share a lock, so a small one has several copies.
 std::shared_ptr<const re2::RE2> find_or_make_program(const std::string& source, int64_t bytes_max) {
-  constexpr int shared_instructions_min = 1000;
+  constexpr int large_instructions_min = 1000;
+  constexpr unsigned copies_max = 11;
   static auto& in_use = *new PatternsInUse();  // Threads may compile while the program ends.
+  // Taking turns would give all users of a list with eleven patterns the same copies.
+  thread_local std::minstd_rand random;
   const std::string key = fmt::format("{} {}", bytes_max, source);
+  const std::string key_of_copy = fmt::format("{}/{}", random() % copies_max, key);
   if (auto known = in_use.find(key)) return known;
+  if (auto known = in_use.find(key_of_copy)) return known;
   auto program = make_program(source, static_cast<uint64_t>(bytes_max));
-  if (program->ProgramSize() >= shared_instructions_min) in_use.add(key, program);
+  in_use.add(program->ProgramSize() >= large_instructions_min ? key : key_of_copy, program);
   return program;
 }
 

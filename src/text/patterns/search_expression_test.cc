@@ -1,5 +1,7 @@
 #include "text/patterns/search_expression.h"
 
+#include <set>
+
 #include <doctest/doctest.h>
 
 #include "base/reached_limits.h"
@@ -23,6 +25,15 @@ TEST_CASE("expressions are looked for anywhere, with Go's syntax") {
         "error parsing regexp: missing closing ): `(?<a>x)(?P<a>y)(`");
   CHECK(SearchExpression::create("\\C").error().message() ==
         "error parsing regexp: invalid escape sequence: `\\C`");
+}
+
+TEST_CASE("the many users of a pattern share a few programs") {
+  std::vector<SearchExpression> users;
+  std::set<const re2::RE2*> programs;
+  for (int i = 0; i < 300; ++i)
+    programs.insert(
+        &users.emplace_back(SearchExpression::create("token=\\w+").value()).expression());
+  CHECK(programs.size() < 20);
 }
 
 TEST_CASE("matches that each look at the rest of the text take linear time") {
