@@ -194,6 +194,20 @@ TEST_CASE_FIXTURE(GateFixture, "new targets leave the headroom of components fre
   CHECK(add(true).is_under_way);
 }
 
+TEST_CASE_FIXTURE(GateFixture, "of headrooms that are used in turn, the largest counts") {
+  used = 700;
+  Headroom first(&memory, Headroom::Use::in_turn);
+  first.set(150);
+  {
+    Headroom second(&memory, Headroom::Use::in_turn);
+    second.set(150);
+    CHECK_FALSE(memory.is_headroom_short());
+    second.set(400);
+    CHECK(memory.is_headroom_short());
+  }
+  CHECK_FALSE(memory.is_headroom_short());
+}
+
 TEST_CASE_FIXTURE(GateFixture, "new targets begin again once there is memory") {
   used = 950;
   Visitor& fresh = add(true);

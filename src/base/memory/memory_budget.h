@@ -11,6 +11,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -84,6 +85,8 @@ class MemoryBudget {
   std::atomic<uint64_t> used_bytes_ = 0;
   std::atomic<uint64_t> reserved_bytes_ = 0;
   std::atomic<uint64_t> headroom_bytes_ = 0;
+  Mutex headroom_mutex_;
+  std::multiset<uint64_t> headrooms_in_turn_ GUARDED_BY(headroom_mutex_){0};
   std::atomic<bool> has_refused_ = false;
   std::atomic<MemoryLevel> level_ = MemoryLevel::plenty;
   std::shared_ptr<Registry> tight_ = std::make_shared<Registry>();
@@ -94,17 +97,20 @@ class MemoryBudget {
 // scrape targets would fill it in between, and keep it. Requests may use it, since they end.
 class Headroom {
  public:
-  explicit Headroom(MemoryBudget* memory) : memory_(memory) {}  // It is null without a limit.
+  // Of those that are only needed for a moment, and so in turn, the largest counts.
+  enum class Use : uint8_t { side_by_side, in_turn };
+  // The budget is null without a limit.
+  explicit Headroom(MemoryBudget* memory, Use use = Use::side_by_side)
+      : memory_(memory), use_(use) {}
   ~Headroom() { set(0); }
   Headroom(const Headroom&) = delete;
   Headroom& operator=(const Headroom&) = delete;
 
-  void set(uint64_t bytes) {
-    if (memory_ != nullptr) memory_->headroom_bytes_ += bytes - std::exchange(bytes_, bytes);
-  }
+  void set(uint64_t bytes);
 
  private:
   MemoryBudget* const memory_;
+  const Use use_;
   uint64_t bytes_ = 0;
 };
 

@@ -62,8 +62,6 @@ struct BatchSide {
   std::vector<SeriesMetadata> metadata;
 };
 
-constinit std::atomic<size_t> limiters_count = 0;
-
 }  // namespace
 
 Result<> Arguments::validate() const {
@@ -88,11 +86,7 @@ Limiter::Limiter(const Options& options)
                                        flow::left_out(flow::metrics, "over_budget"))),
       store_(options.services.get<SeriesStore>()),
       ledger_(store_),
-      headroom_(options.services.find<MemoryBudget>()) {
-  ++limiters_count;
-}
-
-Limiter::~Limiter() { --limiters_count; }
+      headroom_(options.services.find<MemoryBudget>(), Headroom::Use::in_turn) {}
 
 void Limiter::configure(const Arguments& arguments) {
   set_next(arguments.forward_to);
@@ -154,8 +148,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
                       facts.is_aggregated ? (facts.has_new_rules ? results_of_new_rules : results)
                                           : (facts.has_new_rules ? markers_of_replaced : usual));
   const bool all_fit = note_all(batch);
-  // All tables have a place for each series of the program, and they are copied one at a time.
-  headroom_.set(ledger_.working_bytes() / limiters_count);
+  headroom_.set(ledger_.working_bytes());
   // A series that gets a place ends in the overflow, or it would count twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();

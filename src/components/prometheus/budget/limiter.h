@@ -71,7 +71,6 @@ struct AccountInfo {
 class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsActiveSeries {
  public:
   explicit Limiter(const Options& options);
-  ~Limiter() override;
 
   void configure(const Arguments& arguments);
   // Unless it is null, the budget may run on other nodes at other times.
