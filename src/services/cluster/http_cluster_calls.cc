@@ -12,6 +12,9 @@ namespace alloy {
 namespace {
 
 constexpr std::string_view calls_folder = "component/";
+// A message may begin with any byte, also with that of a cluster's name. Older releases don't send
+// this header, and leave that to be guessed.
+constexpr std::string_view unnamed_header = "alloy-cluster-unnamed";
 constexpr Duration call_connect_timeout = 2s;
 constexpr Duration call_answer_timeout = 10s;
 // Between two pieces of what others send.
@@ -86,7 +89,8 @@ Task<Result<int>> HttpClusterCalls::post_to(cluster::Address to, std::string id,
   CO_TRY(const auto connection, co_await connected(std::move(to)));
   const auto call =
       connection->call("POST", fmt::format("{}{}{}", cluster::transport_path, calls_folder, id),
-                       {{"content-type", std::string(cluster::transport_content_type)}});
+                       {{"content-type", std::string(cluster::transport_content_type)},
+                        {std::string(unnamed_header), options_.cluster_name.empty() ? "1" : "0"}});
   call->write(cluster::label_header(options_.cluster_name) + message);
   call->finish();
   co_return co_await call->status(call_answer_timeout);
@@ -144,14 +148,17 @@ Task<net::ServerResponse> HttpClusterCalls::handle(net::ServerRequest request) {
       co_return net::text_response(408, "request takes too long");
     }
   }
+  const bool is_bare = options_.cluster_name.empty() && request.headers.get(unnamed_header) == "1";
+  const auto message =
+      is_bare ? Result<std::string_view>(body) : cluster::strip_label(body, options_.cluster_name);
+  if (!message) co_return net::text_response(400, message.error().message());
   co_return hand_over(
       std::string_view(request.path).substr(cluster::transport_path.size() + calls_folder.size()),
-      body);
+      *message);
 }
 
-net::ServerResponse HttpClusterCalls::hand_over(std::string_view id, std::string_view body) const {
-  const auto message = cluster::strip_label(body, options_.cluster_name);
-  if (!message) return net::text_response(400, message.error().message());
+net::ServerResponse HttpClusterCalls::hand_over(std::string_view id,
+                                                std::string_view message) const {
   std::shared_ptr<Taker> taker;
   {
     const MutexLock lock(takers_->mutex);
@@ -162,7 +169,7 @@ net::ServerResponse HttpClusterCalls::hand_over(std::string_view id, std::string
   if (taker) {
     const ReadLock inside(taker->inside);
     if (!taker->is_gone) {
-      const auto taken = taker->take(*message);
+      const auto taken = taker->take(message);
       return taken ? net::ServerResponse{} : net::text_response(503, taken.error().message());
     }
   }

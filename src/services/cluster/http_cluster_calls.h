@@ -50,7 +50,7 @@ class HttpClusterCalls final : public ClusterCalls {
   Task<Result<int>> post_to(cluster::Address to, std::string id, std::string message);
   Task<Result<std::shared_ptr<net::Http2Peer>>> connected(cluster::Address to);
   Task<> close_connections();
-  net::ServerResponse hand_over(std::string_view id, std::string_view body) const;
+  net::ServerResponse hand_over(std::string_view id, std::string_view message) const;
 
   const AnyExecutor strand_;
   const Options options_;

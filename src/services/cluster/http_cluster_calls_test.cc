@@ -78,6 +78,25 @@ TEST_CASE("a component reaches the one of its id on another node, as long as it 
   CHECK(here.send("nobody", "x", "").error().kind() == ErrorKind::stopped);
 }
 
+TEST_CASE("a message may begin with any byte, whether or not the cluster has a name") {
+  for (const std::string name : {"", "cluster"}) {
+    Executor executor(2);
+    CallingNode here(executor, name);
+    CallingNode there(executor, name);
+    here.meet(there);
+    std::string taken;
+    const auto serving = there.calls().serve("x", [&](std::string_view message) {
+      taken = message;
+      return Result<>();
+    });
+    for (int byte = 0; byte < 256; ++byte) {
+      const std::string message = static_cast<char>(byte) + std::string("\x01 and more");
+      CHECK(here.send("other", "x", message));
+      CHECK(taken == message);
+    }
+  }
+}
+
 TEST_CASE("nodes of different clusters don't hear each other") {
   Executor executor(2);
   CallingNode here(executor, "one");
