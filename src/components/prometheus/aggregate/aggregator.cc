@@ -451,7 +451,7 @@ void Aggregator::take_records(std::string_view records) {
     // The parts of a classic histogram share their key, and are let in together.
     if (std::exchange(owner_key, record.head.owner_key) != owner_key) has_room_ = room() > 0;
     if (record.forgotten) table_.note_forgotten(*record.forgotten);
-    if (!record.progress) return count_record(record);
+    if (!record.progress) return record.is_parting ? count_parting(record) : count_record(record);
     const size_t room_left = admits_input() ? std::max(room(), size_t{1}) : 0;
     if (!table_.adopt(record, now_ms_, room_left)) refuse(1);
   });

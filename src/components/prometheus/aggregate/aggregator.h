@@ -225,6 +225,9 @@ class Aggregator final : public outgoing::SamplesRelay {
   void end_other_place(const Series& series, const Scrape& scrape) REQUIRES(mutex_);
   void end_pushed_place(const Sample& sample, const Scrape& scrape) REQUIRES(mutex_);
   bool end_in_result_of(const Rule& rule, const Series& series, Reading marker) REQUIRES(mutex_);
+  void part_from_other_totals(const Series& series, Place place, Reading sample,
+                              const Buckets* histogram, const Scrape& scrape) REQUIRES(mutex_);
+  void count_parting(const Record& record) REQUIRES(mutex_);
   bool may_arrive(const Scrape& scrape) const REQUIRES(mutex_) {
     if (scrape.facts.previous_push_ms != nullptr)
       return !other_rules_.empty() || !former_rules_.rules().empty();

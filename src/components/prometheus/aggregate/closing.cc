@@ -197,8 +197,13 @@ class Closer {
       if (inputs.newest_ms == never || timing_.end_from(end_ms) <= now_ms_)
         closing.marker_ms = end_ms;
     }
-    if (table_.may_have_moved(group, std::max(inputs.newest_ms, progress.sent_ms) - inputs.step_ms))
-      follow_rollout(group, inputs, closing);
+    const int64_t scraped_ms = std::max(inputs.newest_ms, progress.sent_ms) - inputs.step_ms;
+    // The results that have taken its gauges only show them from the end of the interval on. The
+    // last member with the former rules may finish its scrapes after it has said goodbye.
+    if (!group.is_total() && closing.marker_ms != never && progress.is_open &&
+        table_.may_have_moved(group, scraped_ms - transit_max_ms) && is_aggregated(group))
+      closing.marker_ms = timing_.end_from(closing.marker_ms);
+    if (table_.may_have_moved(group, scraped_ms)) follow_rollout(group, inputs, closing);
     if (const int64_t switch_ms = time_ahead(group, inputs); switch_ms != never) {
       const bool ends = !inputs.has_live && group.ended_ms <= switch_ms;
       closing.until_ms = ends ? switch_ms - 1 : switch_ms;
@@ -246,10 +251,6 @@ class Closer {
   }
 
   void follow_rollout(const Group& group, const InputSummary& inputs, Closing& closing) {
-    // The results that have taken its gauges only show them from the end of the interval on.
-    if (!group.is_total() && closing.marker_ms != never && group.progress.is_open &&
-        is_aggregated(group))
-      closing.marker_ms = timing_.end_from(closing.marker_ms);
     if (!group.is_unchanged() || now_ms_ <= (inputs.arrived_s + int64_t{2}) * 1000 + inputs.step_ms)
       return;
     // A node with the former rules can't know where the series is, and only a gauge needs an end.

@@ -219,9 +219,6 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   if (last.is_first && is_total && looks_like_start(last, histogram_of(number), sample))
     last.is_start = true;
 
-  if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never)
-    group.progress.skip_until(first_time_ms_);
-
   if (sample.is_scraped && last.is_scraped && sample.step_ms > last.step_ms)
     begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
 
@@ -229,6 +226,15 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   next.step_ms = step_after(last, sample, group) & Reading::step_max_ms;
   next.is_first = last.time_ms == never || last.is_start;
   next.is_start = sample.is_first;
+  // The first sample of a result doesn't tell its step, so any is allowed for.
+  const int64_t turn_ms = sample.is_scraped ? next.step_ms : timing_.stale_after_ms;
+  const bool is_rolled_out = is_regular(next, group) && !group.has_lost_owner &&
+                             may_have_moved(group, sample.time_ms - turn_ms);
+  // Points before `first_time_ms_` are skipped, because a predecessor may have sent them. In a
+  // rollout, a sum that wasn't handed over is new, and its gauges have already left the former one.
+  if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never &&
+      (is_total || !is_rolled_out))
+    group.progress.skip_until(first_time_ms_);
   Counted counted = Counted::yes;
   if (last.time_ms != never) {
     if (is_total) counted = count_increase(number, next, histogram);
@@ -242,11 +248,7 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
                                      sample.time_ms - next.step_ms)
                         : std::max(sample.time_ms, placed_ms_);
   // The same holds while rules are rolled out: the other targets are still in their former results.
-  // The first sample of a result doesn't tell its step, so any is allowed for.
-  const int64_t turn_ms = sample.is_scraped ? next.step_ms : timing_.stale_after_ms;
-  if (is_regular(next, group) && !group.has_lost_owner &&
-      may_have_moved(group, sample.time_ms - turn_ms))
-    began_ms = std::min(began_ms, sample.time_ms - turn_ms);
+  if (is_rolled_out) began_ms = std::min(began_ms, sample.time_ms - turn_ms);
   if (is_singleton_ && sample.is_scraped && !is_total && !group.has_state) note_new_sum(sample);
   if (!is_total && !next.is_start) group.progress.begin_at(began_ms);
   if (LostMarkers& lost = group.lost_markers;

@@ -67,6 +67,7 @@ Aggregator::Place Aggregator::former_place(const Series& series) const {
 // one. After a crash, that is everything since the last saving.
 void Aggregator::count_into_former_total(const Series& series, Place place, const Reading& sample,
                                          const Buckets* histogram, const Scrape& scrape) {
+  part_from_other_totals(series, place, sample, histogram, scrape);
   const Place former = former_place(series);
   if (former.input == 0 || place.input == 0 || place.is_passed || std::isnan(sample.value)) return;
   const Input& from = table_.input(former.input);

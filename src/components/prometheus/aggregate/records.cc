@@ -45,6 +45,7 @@ enum RecordField : uint8_t {
   own_field,
   results_field,
   type_due_field,
+  parting_field,  // It holds the fields of a whole record.
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -236,6 +237,13 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case contest_field:
       record.is_contested = true;
       return true;
+    case parting_field: {
+      if (std::exchange(record.is_parting, true)) return false;
+      ProtobufReader inner(in.bytes());
+      while (inner.next())
+        if (!read_field(inner, record)) return false;
+      return !inner.is_broken();
+    }
     default:
       if (record.progress) read_progress_field(in, *record.progress);
       return true;  // A later version may add fields.
@@ -250,7 +258,7 @@ bool read_record(std::string_view bytes, Record& record) {
   record.forgotten.reset();
   record.interval_ms = record.mixed_ms = 0;
   record.replica = 0;
-  record.is_contested = false;
+  record.is_contested = record.is_parting = false;
   record.inputs.clear();
   ProtobufReader in(bytes);
   while (in.next())
@@ -371,6 +379,13 @@ void RecordWriter::add_gathering_id(uint64_t id) {
 }
 
 void RecordWriter::add_contest() { protobuf::append_varint_field(record_, contest_field, 1); }
+
+void RecordWriter::mark_as_parting(uint64_t owner_key) {
+  field_.swap(record_);
+  record_.clear();
+  protobuf::append_fixed64_field(record_, owner_key_field, owner_key);
+  protobuf::append_bytes_field(record_, parting_field, field_);
+}
 
 void RecordWriter::end(std::string& out) {
   append_varint(out, record_.size());

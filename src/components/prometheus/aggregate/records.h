@@ -84,6 +84,8 @@ struct Record {
   std::optional<Forgotten> forgotten;  // Such a record has nothing else.
   Replica replica = 0;                 // The sender of the samples.
   bool is_contested = false;  // A series with the labels of the result passes on the other node.
+  // The counter is in another result from this sample on. It may never have been in this one.
+  bool is_parting = false;
 };
 
 // Appends records to a text. The calls for one record are begin(), any of the others, and end().
@@ -99,6 +101,8 @@ class RecordWriter {
   // It belongs to the last input.
   void add_gathering_id(uint64_t id);
   void add_contest();
+  // Comes last. Older releases see a record without samples.
+  void mark_as_parting(uint64_t owner_key);
   void begin(const Forgotten& counter);
   size_t size() const { return record_.size(); }
   void end(std::string& out);

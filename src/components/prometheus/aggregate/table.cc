@@ -124,7 +124,7 @@ void Table::set_rules(std::vector<RulePointer> rules) {
   rules_ = RuleIndex(std::move(rules));
   for (Group& group : groups_) {
     group.is_rule_matched = false;
-    end_if_abandoned(group);
+    if (group.is_here) end_if_abandoned(group);
   }
 }
 
@@ -157,6 +157,7 @@ void Table::place_groups(OwnerTest is_here, int64_t now_ms) {
   for (Group& group : groups_) {
     if (group.result) group.is_here = is_here_(group.head.owner_key);
     if (group.is_here) group.progress.is_copy = group.progress.is_replaced = false;
+    if (group.is_here) end_if_abandoned(group);
   }
 }
 
@@ -280,7 +281,7 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   if (theirs.is_copy && !needs_copy(group, theirs)) {
     if (!group.is_total() && theirs.is_open && !theirs.is_own)
       group.progress.left_open_ms = theirs.sent_ms;
-    end_if_abandoned(group);
+    if (group.is_here) end_if_abandoned(group);  // Until then, its owner may still hand it over.
     return true;
   }
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
@@ -375,6 +376,7 @@ void Table::write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out) 
 void Table::give_up(const OwnerTest& is_chosen) {
   for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
     if (!is_chosen(group.head.owner_key)) return;
+    end_if_abandoned(group);
     // The inputs stay without values. Those of this node's targets still lead to their group.
     for (const InputNumber number : inputs) {
       inputs_[number].reading = {.arrived_s = inputs_[number].reading.arrived_s};
