@@ -204,7 +204,10 @@ Result<> BodySink::write_with(size_t size, const std::function<size_t(char*, siz
   const size_t room = std::min(target.capacity() - before, std::max(size, size_t{256} << 10));
   target.resize_and_overwrite(
       before + room, [&](char* data, size_t) { return before + fill(data + before, room); });
-  TRY(count(target.size() - before));
+  if (Result<> counted = count(target.size() - before); !counted) {
+    target.resize(before);  // As in write(), a piece that passes the limit isn't kept.
+    return counted;
+  }
   if (receive_ && !scratch_.empty()) return receive_(scratch_);
   return {};
 }
