@@ -15,7 +15,7 @@ class UsedMemory {
   explicit UsedMemory(uint64_t limit_bytes) : limit_bytes_(limit_bytes) {}
 
   // Series that were given up leave room for others, which only the store can tell from what is
-  // used: it never gets smaller.
+  // used. `series_bytes` includes what the store has returned to the system.
   uint64_t measure(uint64_t series_bytes) {
     const uint64_t resident = resident_bytes();
     const uint64_t peak = std::max(series_bytes_peak_.load(), series_bytes);

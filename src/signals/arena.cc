@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <set>
 #include <sys/mman.h>
+#include <unistd.h>
 #include <utility>
 
 #include "base/error.h"
@@ -57,6 +59,14 @@ size_t ArenaHeap::round_up(size_t bytes) {
 std::byte* ArenaHeap::allocate(size_t bytes) {
   bytes = round_up(bytes);
   in_use_ += bytes;
+  std::byte* const piece = find_piece(bytes);
+  const size_t chunk = chunk_of(piece);
+  if (chunk >= pieces_in_chunk_.size()) pieces_in_chunk_.resize(chunk + 1);
+  ++pieces_in_chunk_[chunk];
+  return piece;
+}
+
+std::byte* ArenaHeap::find_piece(size_t bytes) {
   if (const size_t units = bytes / Arena::unit; units <= small_units) {
     if (std::byte* piece = free_[units]) {
       std::memcpy(&free_[units], piece, sizeof(std::byte*));
@@ -70,7 +80,9 @@ std::byte* ArenaHeap::allocate(size_t bytes) {
   }
   if (static_cast<size_t>(end_ - next_) < bytes) {
     const size_t taken = std::max(bytes, Arena::chunk_bytes);
-    next_ = arena_.take(taken);
+    const bool is_reused = taken == Arena::chunk_bytes && !trimmed_.empty();
+    next_ = is_reused ? trimmed_.back() : arena_.take(taken);
+    if (is_reused) trimmed_.pop_back();
     end_ = next_ + taken;
   }
   return std::exchange(next_, next_ + bytes);
@@ -82,8 +94,37 @@ void ArenaHeap::free(std::byte* piece, size_t bytes) {
   if (const size_t units = bytes / Arena::unit; units <= small_units) {
     std::memcpy(piece, &free_[units], sizeof(std::byte*));
     free_[units] = piece;
+    if (--pieces_in_chunk_[chunk_of(piece)] == 0) ++emptied_;
   } else {
     free_large_[bytes].push_back(piece);
+  }
+}
+
+void ArenaHeap::trim() {
+  constexpr size_t chunks_min = 16;  // Fewer aren't worth a walk through all free pieces.
+  if (emptied_ < chunks_min) return;
+  emptied_ = 0;
+  const size_t current = chunk_of(end_ - Arena::unit);
+  std::set<size_t> empty;
+  for (std::byte*& list : free_) {
+    for (std::byte* rest = std::exchange(list, nullptr); rest != nullptr;) {
+      std::byte* const piece = rest;
+      std::memcpy(&rest, piece, sizeof(std::byte*));
+      if (const size_t chunk = chunk_of(piece); chunk != current && pieces_in_chunk_[chunk] == 0) {
+        empty.insert(chunk);
+      } else {
+        std::memcpy(piece, &list, sizeof(std::byte*));
+        list = piece;
+      }
+    }
+  }
+  const auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  for (const size_t chunk : empty) {
+    std::byte* const start = arena_.at(0) + chunk * Arena::chunk_bytes;
+    trimmed_.push_back(start + Arena::unit);
+    // A chunk begins one unit into a page, so its first page has the end of another.
+    if (page < Arena::chunk_bytes)
+      ::madvise(start + page, Arena::chunk_bytes - page, MADV_DONTNEED);
   }
 }
 

@@ -50,10 +50,17 @@ class ArenaHeap {
   std::byte* allocate(size_t bytes);
   void free(std::byte* piece, size_t bytes);
   size_t bytes_in_use() const { return in_use_; }
+  // Returns the chunks whose pieces are all free to the system, if they are many.
+  void trim();
+  size_t trimmed_bytes() const { return trimmed_.size() * Arena::chunk_bytes; }
 
  private:
   static constexpr size_t small_units = 128;
   static size_t round_up(size_t bytes);
+  size_t chunk_of(const std::byte* piece) const {
+    return size_t{arena_.number_of(piece) - 1} * Arena::unit / Arena::chunk_bytes;
+  }
+  std::byte* find_piece(size_t bytes);
 
   Arena& arena_;
   std::byte* next_ = nullptr;
@@ -61,6 +68,9 @@ class ArenaHeap {
   std::byte* free_[small_units + 1] = {};                 // Linked through the pieces, by units.
   std::map<size_t, std::vector<std::byte*>> free_large_;  // The key is the size in bytes.
   size_t in_use_ = 0;
+  std::vector<uint32_t> pieces_in_chunk_;  // A large piece counts for ever.
+  size_t emptied_ = 0;                     // How often a chunk has lost its last piece.
+  std::vector<std::byte*> trimmed_;
 };
 
 }  // namespace alloy

@@ -15,10 +15,10 @@ RelabelCache::~RelabelCache() {
 }
 
 void RelabelCache::reset(RelabelRulesPointer rules, LabelSet extra, Unlabelled unlabelled) {
-  for (Entry& entry : entries_) {
+  entries_.sweep([this](Entry& entry) {
     if (entry.uid != 0) drop(entry);
-  }
-  entries_ = std::vector<Entry>();
+    return false;
+  });
   long_slots_.clear();
   rules_ = std::move(rules);
   transform_ = nullptr;
@@ -39,22 +39,18 @@ void RelabelCache::drop(Entry& entry) {
 }
 
 const Series* RelabelCache::find(const Series& series) {
-  if (series.slot() < entries_.size()) [[likely]] {
-    Entry& entry = entries_[series.slot()];
-    if (entry.uid == series.uid()) [[likely]] {
-      ++counts_.hits;
-      if (entry.last_used != period_) entry.last_used = period_;
-      return entry.result == no_series ? nullptr : &store_.at(entry.result);
-    }
-    if (entry.uid != 0) {
-      drop(entry);
-      ++counts_.deletes;
-    }
-  } else {
-    entries_.resize(std::max<size_t>(series.slot() + 1, entries_.size() + entries_.size() / 4));
+  Entry& entry = entries_[series.slot()];
+  if (entry.uid == series.uid()) [[likely]] {
+    ++counts_.hits;
+    if (entry.last_used != period_) entry.last_used = period_;
+    return entry.result == no_series ? nullptr : &store_.at(entry.result);
+  }
+  if (entry.uid != 0) {
+    drop(entry);
+    ++counts_.deletes;
   }
   ++counts_.misses;
-  return compute(entries_[series.slot()], series);
+  return compute(entry, series);
 }
 
 bool RelabelCache::apply_rules() {
@@ -88,25 +84,25 @@ const Series* RelabelCache::compute(Entry& entry, const Series& series) {
 }
 
 void RelabelCache::forget(const Series& series) {
-  if (series.slot() >= entries_.size()) return;
-  Entry& entry = entries_[series.slot()];
-  if (entry.uid != series.uid()) return;
-  drop(entry);
+  Entry* entry = entries_.find(series.slot());
+  if (entry == nullptr || entry->uid != series.uid()) return;
+  drop(*entry);
   ++counts_.deletes;
 }
 
 void RelabelCache::mark_unused() {
   ++period_;
-  for (Entry& entry : entries_) {
-    if (entry.uid == 0 || entry.last_used + 2 > period_) continue;
+  entries_.sweep([this](Entry& entry) {
+    if (entry.uid == 0 || entry.last_used + 2 > period_) return entry.uid != 0;
     drop(entry);
     ++counts_.deletes;
-  }
+    return false;
+  });
 }
 
 void RelabelCache::release_forgotten() {
   for (const uint32_t slot : long_slots_) {
-    if (entries_[slot].uid != 0) drop(entries_[slot]);
+    if (Entry* entry = entries_.find(slot); entry != nullptr && entry->uid != 0) drop(*entry);
   }
   long_slots_.clear();
   for (const SeriesNumber number : forgotten_) store_.release(store_.at(number));

@@ -6,6 +6,7 @@
 #include <functional>
 #include <vector>
 
+#include "base/memory/slot_table.h"
 #include "signals/metrics/metric_batch.h"
 #include "signals/relabel.h"
 #include "signals/series.h"
@@ -84,7 +85,7 @@ class RelabelCache {
   std::function<void(LabelBuilder&)> transform_;
   LabelSet extra_;
   Unlabelled unlabelled_ = Unlabelled::dropped;
-  std::vector<Entry> entries_;  // The index is the slot.
+  SlotTable<Entry> entries_;
   std::vector<SeriesNumber> forgotten_;
   std::vector<uint32_t> long_slots_;  // Their entries end with the batches that are under way.
   uint32_t period_ = 0;               // Counts the calls of mark_unused().

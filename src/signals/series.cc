@@ -188,6 +188,19 @@ size_t SeriesStore::size() const {
   return total;
 }
 
+void SeriesStore::trim() {
+  const MutexLock lock(heap_mutex_);
+  heap_.trim();
+  // New series then get slots that lie together, and so need few pages in each SlotTable.
+  if (!std::ranges::is_sorted(free_slots_, std::greater(), &FreeSlot::slot))
+    std::ranges::sort(free_slots_, std::greater(), &FreeSlot::slot);
+}
+
+size_t SeriesStore::trimmed_bytes() const {
+  const MutexLock lock(heap_mutex_);
+  return heap_.trimmed_bytes();
+}
+
 size_t SeriesStore::bytes() const {
   size_t total = pool_.bytes();
   for (const auto& shard : shards_) {

@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <span>
 #include <string>
@@ -125,6 +126,9 @@ class SeriesStore {
   uint32_t slots() const { return slots_.load(std::memory_order_relaxed); }
   // Bytes that series, pairs and their tables take.
   size_t bytes() const;
+  // Returns the memory of series that are gone to the system, as far as it lies together.
+  void trim();
+  size_t trimmed_bytes() const;
 
  private:
   struct Shard;
@@ -151,7 +155,7 @@ class SeriesStore {
   std::atomic<uint32_t> slots_ = 0;
   mutable Mutex heap_mutex_;  // Taken after a shard's.
   ArenaHeap heap_ GUARDED_BY(heap_mutex_){arena_};
-  std::vector<FreeSlot> free_slots_ GUARDED_BY(heap_mutex_);
+  std::deque<FreeSlot> free_slots_ GUARDED_BY(heap_mutex_);  // It grows without a copy.
 };
 
 }  // namespace alloy

@@ -134,6 +134,28 @@ TEST_CASE("the table of ids finds what is there, through growth and removal") {
   }
 }
 
+TEST_CASE("the memory of many series that are gone is returned, and used again") {
+  SeriesStore store;
+  std::vector<SeriesRef> held(200'000);
+  const auto fill = [&] {
+    for (size_t i = 0; i < held.size(); ++i) held[i] = make(store, "m", std::to_string(i));
+  };
+  const auto are_intact = [&] {
+    for (size_t i = 0; i < held.size(); ++i)
+      if (held[i] && store.label(*held[i], "v") != std::to_string(i)) return false;
+    return true;
+  };
+  fill();
+  for (size_t i = 0; i < held.size(); ++i)
+    if (i % 20'000 != 7) held[i] = {};
+  store.trim();
+  CHECK(store.trimmed_bytes() > 2 << 20);
+  CHECK(are_intact());
+  fill();
+  CHECK(store.trimmed_bytes() < 2 * Arena::chunk_bytes);
+  CHECK(are_intact());
+}
+
 TEST_CASE("threads that make and drop the same series agree") {
   SeriesStore store;
   const auto work = [&store](unsigned seed) {

@@ -106,8 +106,9 @@ class Program {
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
   UsedMemory used_memory_{memory_limit_.bytes};
-  MemoryBudget memory_{memory_limit_.bytes, real_clock(),
-                       [this] { return used_memory_.measure(series_.bytes()); }};
+  MemoryBudget memory_{memory_limit_.bytes, real_clock(), [this] {
+                         return used_memory_.measure(series_.bytes() + series_.trimmed_bytes());
+                       }};
   otelcol::OutputLimits output_limits_ = output_limits_within(memory_limit_.bytes);
   MemoryWatch memory_watch_{memory_, real_clock(), logger_.with({{"service", "memory"}}),
                             freed_memory()};
@@ -117,8 +118,10 @@ class Program {
   prometheus::aggregate::Neighbours aggregators_;
   SharedHttpClients http_clients_{core_count()};
   prometheus::scrape::ScrapeBuffers scrape_buffers_{core_count(), real_clock()};
-  const std::shared_ptr<void> buffers_are_tidied_ =
-      memory_.on_rest([this] { scrape_buffers_.tidy(); });
+  const std::shared_ptr<void> buffers_are_tidied_ = memory_.on_rest([this] {
+    scrape_buffers_.tidy();
+    if (memory_.is_at_least(MemoryLevel::tight)) series_.trim();
+  });
   Identity identity_;
   ClusterService cluster_{cluster_options(options_.cluster, executor_, cluster_tls_), executor_,
                           real_clock(), logger_.with({{"service", "cluster"}})};

@@ -49,12 +49,13 @@ void MetadataTable::forget_unused() {
   by_hash_.clear();
   text_bytes_ = 0;
   std::unordered_map<const FamilyMetadata*, const FamilyMetadata*> moved;
-  for (Entry& entry : entries_) {
-    if (entry.metadata == nullptr) continue;
+  entries_.sweep([&](Entry& entry) {
+    if (entry.metadata == nullptr) return false;
     const auto [place, is_new] = moved.try_emplace(entry.metadata);
     if (is_new) place->second = intern(*entry.metadata);
     entry.metadata = place->second;
-  }
+    return true;
+  });
   news_ = 0;
 }
 
@@ -68,9 +69,7 @@ void MetadataTable::learn(std::span<const SeriesMetadata> metadata) {
       content = intern(fresh.metadata);
     }
     before = &fresh;
-    const uint32_t slot = fresh.series->slot();
-    if (slot >= entries_.size()) entries_.resize(slot + 1);
-    entries_[slot] = {fresh.series->generation(), content};
+    entries_[fresh.series->slot()] = {fresh.series->generation(), content};
   }
 }
 

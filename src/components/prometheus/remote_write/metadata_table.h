@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
-#include <vector>
 
+#include "base/memory/slot_table.h"
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::prometheus::remote_write {
@@ -17,9 +17,8 @@ class MetadataTable {
   void learn(std::span<const SeriesMetadata> metadata);
   // Null if none is known.
   const FamilyMetadata* find(const Series& series) const {
-    const uint32_t slot = series.slot();
-    if (slot >= entries_.size() || entries_[slot].generation != series.generation()) return nullptr;
-    return entries_[slot].metadata;
+    const Entry* entry = entries_.find(series.slot());
+    return entry != nullptr && entry->generation == series.generation() ? entry->metadata : nullptr;
   }
 
   bool empty() const { return contents_->empty(); }
@@ -50,7 +49,7 @@ class MetadataTable {
       0;  // Counts the unknown contents since forget_unused(), which pay for the next one.
   size_t text_bytes_ = 0;
   std::unordered_multimap<uint64_t, const FamilyMetadata*> by_hash_;
-  std::vector<Entry> entries_;  // The index is the slot.
+  SlotTable<Entry> entries_;
 };
 
 }  // namespace alloy::prometheus::remote_write

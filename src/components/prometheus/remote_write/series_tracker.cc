@@ -29,10 +29,7 @@ bool is_active_in(std::span<const MetricsReceiverPointer> receivers, const Serie
 }
 
 inline void SeriesTracker::see(const Series& series, int64_t time_ms, bool ended) {
-  const uint32_t slot = series.slot();
-  if (slot >= entries_.size()) [[unlikely]]
-    entries_.resize(slot + 1);
-  Entry& entry = entries_[slot];
+  Entry& entry = entries_[series.slot()];
   const Entry next{.mark = mark_of(series), .last_tick = tick_of(time_ms) & ticks_mask};
   if (entry.mark != next.mark || ended) [[unlikely]] {
     replace(entry, next, ended);
@@ -64,17 +61,20 @@ void SeriesTracker::replace(Entry& entry, Entry next, bool ended) {
 void SeriesTracker::sweep(int64_t oldest_ms) {
   const MutexLock lock(mutex_);
   counts_.removed += std::exchange(inactive_, 0);
-  for (Entry& entry : entries_) {
-    if (entry.mark == 0 || !is_before(entry.last_tick, tick_of(oldest_ms))) continue;
+  entries_.sweep([&](Entry& entry) {
+    mutex_.assume_held();
+    if (entry.mark == 0 || !is_before(entry.last_tick, tick_of(oldest_ms))) return entry.mark != 0;
     entry = {};
     ++inactive_;
     --counts_.active;
-  }
+    return false;
+  });
 }
 
 bool SeriesTracker::is_active(const Series& series) const {
   const MutexLock lock(mutex_);
-  return series.slot() < entries_.size() && entries_[series.slot()].mark == mark_of(series);
+  const Entry* entry = entries_.find(series.slot());
+  return entry != nullptr && entry->mark == mark_of(series);
 }
 
 SeriesTracker::Counts SeriesTracker::counts() const {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
+#include "base/memory/slot_table.h"
 #include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
 #include "signals/metrics_receiver.h"
@@ -47,8 +47,8 @@ class SeriesTracker {
   void replace(Entry& entry, Entry next, bool ended) REQUIRES(mutex_);
 
   mutable Mutex mutex_;
-  std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The index is the slot.
-  uint64_t inactive_ GUARDED_BY(mutex_) = 0;       // Not yet counted as removed.
+  SlotTable<Entry> entries_ GUARDED_BY(mutex_);
+  uint64_t inactive_ GUARDED_BY(mutex_) = 0;  // Not yet counted as removed.
   Counts counts_ GUARDED_BY(mutex_);
 };
 

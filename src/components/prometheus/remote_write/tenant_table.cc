@@ -40,11 +40,7 @@ void TenantTable::sweep(bool and_unused) {
 }
 
 std::optional<TenantTable::Found> TenantTable::find(const Series& series) {
-  const uint32_t slot = series.slot();
-  if (slot >= entries_.size()) {
-    entries_.resize(std::max<size_t>(slot + 1, entries_.size() + entries_.size() / 4));
-  }
-  Entry& entry = entries_[slot];
+  Entry& entry = entries_[series.slot()];
   if (entry.uid != series.uid()) entry = {series.uid(), number_of(series)};
   if (entry.tenant == refused) return std::nullopt;
   const Series* sent = settings_.keep_label ? &series : stripped_.find(series);

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/memory/slot_table.h"
 #include "components/prometheus/remote_write/encoding/encoding_settings.h"
 #include "components/shared/outgoing/open_request.h"
 #include "signals/relabel_cache.h"
@@ -56,7 +57,7 @@ class TenantTable {
   RelabelCache stripped_;
   std::map<std::string, Known, std::less<>> known_;
   std::vector<outgoing::TenantPointer> tenants_;  // The index is the number of the tenant.
-  std::vector<Entry> entries_;                    // The index is the slot.
+  SlotTable<Entry> entries_;
 };
 
 }  // namespace alloy::prometheus::remote_write

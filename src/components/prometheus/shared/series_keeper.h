@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <vector>
 
+#include "base/memory/slot_table.h"
 #include "base/mutex.h"
 #include "signals/metrics/metric_batch.h"
 
@@ -35,8 +35,8 @@ class SeriesKeeper {
 
   SeriesStore& store_;
   mutable Mutex mutex_;
-  // The index is the slot. A series that is kept alive keeps its slot.
-  std::vector<Entry> entries_ GUARDED_BY(mutex_);
+  // A series that is kept alive keeps its slot.
+  SlotTable<Entry> entries_ GUARDED_BY(mutex_);
   uint32_t period_ GUARDED_BY(mutex_) = 0;
   size_t size_ GUARDED_BY(mutex_) = 0;
 };

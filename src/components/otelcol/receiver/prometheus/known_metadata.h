@@ -4,8 +4,8 @@
 #include <map>
 #include <string>
 #include <unordered_map>
-#include <vector>
 
+#include "base/memory/slot_table.h"
 #include "signals/metrics/metric_batch.h"
 
 namespace alloy::otelcol::receiver_prometheus {
@@ -22,7 +22,6 @@ class KnownMetadata {
       by_family_.clear();
       kept_.clear();
     }
-    if (entries_.size() <= told.series->slot()) entries_.resize(told.series->slot() + 1);
     const FamilyMetadata* const metadata = keep(told.metadata);
     entries_[told.series->slot()] = {told.series->uid(), metadata};
     if (told.metadata.type == FamilyType::counter || told.metadata.type == FamilyType::histogram ||
@@ -39,12 +38,11 @@ class KnownMetadata {
   }
   // Null if nothing is known.
   const FamilyMetadata* find(const Series& series) const {
-    if (series.slot() >= entries_.size()) return nullptr;
-    const Entry& entry = entries_[series.slot()];
-    return entry.uid == series.uid() ? entry.metadata : nullptr;
+    const Entry* entry = entries_.find(series.slot());
+    return entry != nullptr && entry->uid == series.uid() ? entry->metadata : nullptr;
   }
   void forget(const Series& series) {
-    if (series.slot() < entries_.size()) entries_[series.slot()] = {};
+    if (Entry* entry = entries_.find(series.slot())) *entry = {};
   }
 
  private:
@@ -76,7 +74,7 @@ class KnownMetadata {
   }
 
   size_t bytes_ = 0;
-  std::vector<Entry> entries_;  // The index is the slot of the series.
+  SlotTable<Entry> entries_;
   std::unordered_map<std::string, Kept> kept_;
   std::map<std::string, const FamilyMetadata*, std::less<>> by_family_;
 };
