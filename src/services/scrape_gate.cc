@@ -132,6 +132,28 @@ void ScrapeGate::leave(const Turn& turn) {
     window_ = std::max(usual, window_ * (1 - average_weight / 4));
 }
 
+void ScrapeGate::set_series(Turn& turn, size_t series) {
+  const size_t former = std::exchange(turn.series, series);
+  if (series == former) return;
+  series_ += series - former;
+  if (former == 0) ++known_targets_;
+  if (series == 0) --known_targets_;
+}
+
+bool ScrapeGate::has_many_series() const {
+  constexpr uint64_t limit_bytes_per_spared_series = 2 << 10;
+  return series_ > memory_.limit() / limit_bytes_per_spared_series;
+}
+
+bool ScrapeGate::must_give_way(const Turn& turn) {
+  if (turn.series == 0 || !memory_.is_at_least(MemoryLevel::over) || !has_many_series())
+    return false;
+  // Small targets free little, and may be those that report the shortage.
+  if (2 * turn.series * known_targets_ < series_) return false;
+  memory_.note_shortage();
+  return true;
+}
+
 // Draws the consequences of a timer that was so late; returns when to set the next, or 0.
 Duration ScrapeGate::probe(Duration late) {
   const MutexLock lock(mutex_);

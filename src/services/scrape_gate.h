@@ -10,10 +10,11 @@
 // proportion to what they ask for: with twice as much to do as can be done, every second scrape.
 //
 // With too little memory, targets whose series are not known yet wait, as the known ones need
-// nothing more. For each that waits, one that has just been scraped gives up its series: the places
-// in memory go round.
+// nothing more. If memory runs out all the same, as when a reload adds outputs, known targets give
+// up their series until the others fit.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -33,6 +34,7 @@ class ScrapeGate {
   struct Turn {
     Duration interval{};
     bool needs_memory = false;     // It has no series yet.
+    size_t series = 0;             // See set_series().
     std::optional<int64_t> place;  // In the queue, while it waits.
   };
   enum class Verdict : unsigned char {
@@ -51,6 +53,13 @@ class ScrapeGate {
   Task<Verdict> enter(Turn* turn, SteadyTime until, StopToken stop);
   // A scrape that was admitted is over.
   void leave(const Turn& turn);
+
+  // A target tells how many series it keeps, and 0 at its end.
+  void set_series(Turn& turn, size_t series);
+  // A few series aren't the cause of a shortage.
+  bool has_many_series() const;
+  // Tells whether the target has to give up its series before it asks to enter.
+  bool must_give_way(const Turn& turn);
 
   // Adjusts the number of parallel scrapes while some of them wait, until it is asked to stop.
   Task<> run(StopToken stop);
@@ -75,6 +84,8 @@ class ScrapeGate {
   const double window_min_;
   MetricRegistry* metrics_ = nullptr;
   std::once_flag are_metrics_registered_;
+  std::atomic<size_t> series_ = 0;  // Those of all targets.
+  std::atomic<size_t> known_targets_ = 0;
   Event crowded_;  // Somebody waits.
   mutable Mutex mutex_;
   size_t under_way_ GUARDED_BY(mutex_) = 0;

@@ -208,6 +208,19 @@ TEST_CASE_FIXTURE(GateFixture, "of headrooms that are used in turn, the largest 
   CHECK_FALSE(memory.is_headroom_short());
 }
 
+TEST_CASE_FIXTURE(GateFixture, "large targets give way when memory has run out") {
+  ScrapeGate::Turn large;
+  ScrapeGate::Turn small;
+  gate.set_series(large, 5000);
+  gate.set_series(small, 300);
+  used = 950;
+  CHECK_FALSE(gate.must_give_way(large));
+  used = 990;
+  clock.advance(1s);
+  CHECK(gate.must_give_way(large));
+  CHECK_FALSE(gate.must_give_way(small));
+}
+
 TEST_CASE_FIXTURE(GateFixture, "new targets begin again once there is memory") {
   used = 950;
   Visitor& fresh = add(true);

@@ -53,7 +53,9 @@ class MemoryBudget {
     if (is_short) has_refused_ = true;
     return is_short;
   }
-  // Tells whether reserve() has failed, or headroom was short, since the last call.
+  // Has freed memory returned, and caches swept, soon.
+  void note_shortage() { has_refused_ = true; }
+  // Tells whether there was a shortage, also of reserve() or of headroom, since the last call.
   bool take_shortage() { return has_refused_.exchange(false); }
 
   // Registers a callback that frees memory. It is called repeatedly while memory is tight and the

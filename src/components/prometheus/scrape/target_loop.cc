@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "components/prometheus/scrape/fetch_once.h"
 #include "components/prometheus/scrape/protocols.h"
@@ -28,36 +27,9 @@ size_t count_reports(const LoopSettings& settings) {
 // Clocks are not read at exactly the same time.
 constexpr Duration place_tolerance = 50ms;
 
-// The limit of net::Request if there is no other.
-constexpr size_t body_size_max = size_t{512} << 20;
-
-// Returns the maximum size of a body. A growing buffer temporarily exists twice, and other buffers
-// grow as well.
-size_t room_for(const std::string& body, MemoryBudget* memory) {
-  if (memory == nullptr || memory->limit() == 0) return SIZE_MAX;
-  return std::max<size_t>({memory->room() / 4, body.capacity(), 1});
-}
-
 double in_seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-// A span that the target can go on with, if traces are to.
-Span trace(Tracer* tracer, net::Request& request) {
-  if (tracer == nullptr || !tracer->sends_context()) return {};
-  Span span = tracer->start("HTTP GET", SpanKind::client);
-  request.headers.add("traceparent", format_traceparent(span.context()));
-  return span;
-}
-
 }  // namespace
-
-// The response of the target.
-struct TargetLoop::Fetched {
-  Result<> result;
-  bool lacks_memory = false;
-  bool is_protobuf = false;
-  wire::TextFormat format = wire::TextFormat::prometheus;
-  double body_size = 0;  // As scrape_body_size_bytes says it: -1 for one over the limit.
-};
 
 struct TargetLoop::Reports {
   bool is_up = false;
@@ -76,7 +48,9 @@ TargetLoop::TargetLoop(LoopEnvironment& environment, ScrapeTarget target,
   update(std::move(target), std::move(settings));
 }
 
-TargetLoop::~TargetLoop() = default;
+TargetLoop::~TargetLoop() {
+  if (environment_.gate != nullptr) environment_.gate->set_series(turn_, 0);
+}
 
 void TargetLoop::update(ScrapeTarget target, std::shared_ptr<const LoopSettings> settings) {
   const MutexLock lock(mutex_);
@@ -210,11 +184,13 @@ Task<TargetLoop::Turn> TargetLoop::scrape_if_admitted() {
     co_return Turn::taken;
   }
   turn_.interval = interval_;
+  if (gate->must_give_way(turn_)) give_up_series();
   turn_.needs_memory = ingest_.cache().size() == 0;
   if (!gate->try_to_enter(turn_)) {
     if (const Turn turn = co_await wait_at_gate(); turn != Turn::taken) co_return turn;
   }
   if (!is_missed() && !is_stopped()) co_await scrape();
+  gate->set_series(turn_, ingest_.cache().size());
   gate->leave(turn_);
   co_return Turn::taken;
 }
@@ -240,6 +216,14 @@ StopToken TargetLoop::begin_waiting() {
 void TargetLoop::shed(ShedReason reason) {
   environment_.metrics.count_shed(reason);
   environment_.shed.count(reason, interval_);
+}
+
+// The target then waits for memory like a new one. Its next scrape can't say which series are new.
+void TargetLoop::give_up_series() {
+  ingest_.forget_all();
+  succeeded_ms_ = 0;
+  known_body_bytes_ = 0;
+  if (environment_.gate != nullptr) environment_.gate->set_series(turn_, 0);
 }
 
 // The time of the samples: now, or when the scrape was due if that is nearly the same.
@@ -273,7 +257,11 @@ Task<> TargetLoop::scrape() {
   auto body = environment_.buffers.bodies.borrow();
   Fetched fetched = co_await fetch(held, &*body);
   if (is_stopped() || is_silent()) co_return;
-  if (fetched.lacks_memory) co_return shed(ShedReason::memory);
+  if (fetched.lacks_memory) {
+    // The series of all targets may leave no room for any page, and nothing else would free them.
+    if (environment_.gate != nullptr && environment_.gate->has_many_series()) give_up_series();
+    co_return shed(ShedReason::memory);
+  }
 
   auto scratch = environment_.buffers.scratches.borrow();
   Reports reports{.body_size = fetched.body_size};
@@ -281,7 +269,11 @@ Task<> TargetLoop::scrape() {
   const bool repeats_metadata = is_metadata_due(*now.settings, start);
   if (repeats_metadata) ingest_.families().mark_untold();
   const Result<> result = ingest(*now.settings, *body, fetched, time_ms, *scratch, reports.counts);
-  if (reports.counts.lacks_memory) co_return shed(ShedReason::memory);
+  if (reports.counts.lacks_memory) {
+    give_up_series();
+    co_return shed(ShedReason::memory);
+  }
+  if (result && reports.counts.samples > 0) known_body_bytes_ = body->size();
   reports.is_up = result.has_value();
   reports.duration = environment_.clock.steady() - start;
   add_reports(now, time_ms, reports, *scratch);
@@ -307,67 +299,6 @@ Task<> TargetLoop::scrape() {
   status_.samples = reports.counts.samples;
   status_.samples_kept = reports.counts.after_relabeling;
   status_.series_added = reports.counts.series_added;
-}
-
-Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, std::string* body) {
-  const LoopSettings& settings = *now->settings;
-  body->clear();
-  Fetched fetched;
-  if (!settings.forced_error.empty()) {
-    fetched.result = fail(settings.forced_error);
-    co_return fetched;
-  }
-  net::Request request;
-  request.url = now->target.url;
-  request.headers.add("Accept", *settings.accept);
-  request.headers.add("X-Prometheus-Scrape-Timeout-Seconds",
-                      format_double(in_seconds(now->target.timeout)));
-  request.timeout = now->target.timeout;
-  request.into = body;
-  // A body of exactly the limit is too large already.
-  request.body_size_max = settings.body_size_limit > 1 ? settings.body_size_limit - 1 : 0;
-  const size_t room = room_for(*body, environment_.memory);
-  const size_t allowed = request.body_size_max > 0 ? request.body_size_max : body_size_max;
-  if (room < allowed) request.body_size_max = room;
-  request.decoding = net::Decoding::gzip_strict;
-  if (!settings.enable_compression) request.headers.add("Accept-Encoding", "identity");
-  Span span = trace(environment_.tracer, request);
-  auto response = co_await settings.client->fetch(std::move(request), environment_.stop);
-  span.set_status(response ? SpanStatus::unset : SpanStatus::error);
-  span.end();
-  if (!response) {
-    // Other responses may have taken the room meanwhile.
-    const uint64_t limit = program_memory_limit();
-    const bool is_short = room < allowed || (limit > 0 && resident_bytes() + allowed > limit);
-    std::string().swap(*body);  // Half of it is of no use, and may be large.
-    if (response.error().kind() == ErrorKind::full && is_short) {
-      fetched.lacks_memory = true;
-    } else if (response.error().kind() == ErrorKind::full) {
-      environment_.metrics.count_body_limit();
-      fetched.body_size = -1;
-      fetched.result = fail("body size limit exceeded");
-    } else {
-      fetched.result = std::unexpected(std::move(response).error());
-    }
-    co_return fetched;
-  }
-  if (response->status != 200) {
-    fetched.result = fail("server returned HTTP status " + response->status_line);
-    co_return fetched;
-  }
-  fetched.body_size = static_cast<double>(body->size());
-  if (body->empty()) co_return fetched;  // In whatever format.
-  auto format = body_format(response->headers.get("Content-Type"), settings.fallback_protocol);
-  if (!format) {
-    fetched.result = std::unexpected(std::move(format).error());
-  } else {
-    fetched.is_protobuf = format->is_protobuf;
-    fetched.format = format->text;
-    if (!format->warning.empty()) {
-      environment_.logger.debug(format->warning, {{"target", now->target.url}});
-    }
-  }
-  co_return fetched;
 }
 
 Result<> TargetLoop::ingest(const LoopSettings& settings, std::string& body, Fetched& fetched,

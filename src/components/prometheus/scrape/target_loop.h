@@ -110,7 +110,14 @@ class TargetLoop {
   const LabelSet& labels() const { return labels_; }
 
  private:
-  struct Fetched;
+  // The response of the target.
+  struct Fetched {
+    Result<> result;
+    bool lacks_memory = false;
+    bool is_protobuf = false;
+    wire::TextFormat format = wire::TextFormat::prometheus;
+    double body_size = 0;  // As scrape_body_size_bytes says it: -1 for one over the limit.
+  };
   struct Reports;
   struct Current {
     ScrapeTarget target;
@@ -129,6 +136,7 @@ class TargetLoop {
   StopToken begin_waiting();
   Task<> scrape();
   void shed(ShedReason reason);
+  void give_up_series();
   Task<Fetched> fetch(std::shared_ptr<const Current> now, std::string* body);
   Result<> ingest(const LoopSettings& settings, std::string& body, Fetched& fetched,
                   int64_t time_ms, IngestScratch& scratch, IngestCounts& counts);
@@ -155,6 +163,7 @@ class TargetLoop {
   std::optional<WallTime> aligned_;  // When the scrape was due whose time was used last.
   SteadyTime metadata_due_{};        // When all metadata is passed on once more.
   int64_t succeeded_ms_ = 0;         // The time of the last scrape, or 0 if it failed.
+  size_t known_body_bytes_ = 0;      // The size of the page that its known series came from.
   bool has_succeeded_ = false;
   bool is_gone_ = false;    // The next turn marks the end of the series,
   bool is_marked_ = false;  // and that has been done.
