@@ -168,6 +168,33 @@ class Overload(Story):
         self.assert_within_limit()
         self.assertEqual(self.alloy.stop(), 0)
 
+    def test_targets_give_way_to_each_other_when_a_reload_adds_outputs(self):
+        targets = self.enter(Targets([(f"t{i}", 5000) for i in range(100)]))
+        sink = self.enter(Sink())
+        sink.status = 503
+        config = CONFIG.format(targets=targets.listed(), url=sink.write_url)
+        self.limit = 96 * MIB
+        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
+        eventually(lambda: min(targets.served.values()) >= 2, 60, "scrapes")
+        for number in range(4):
+            config = config.replace("forward_to      = [", f"forward_to      = [prometheus.relabel.r{number}.receiver, ")
+            config += f'''prometheus.relabel "r{number}" {{
+              forward_to = [prometheus.remote_write.sink.receiver]
+              rule {{
+                target_label = "copy"
+                replacement  = "{number}"
+              }}
+            }}
+            '''
+        self.assertEqual(self.alloy.reload(config)[0], 200)
+        eventually(lambda: self.shed() > 100, 120, "scrapes to be left out")
+
+        def scraped():
+            return self.metric(r'prometheus_forwarded_samples_total\{[^}]*prometheus.scrape.many[^}]*\}')
+        before = scraped()
+        eventually(lambda: scraped() > before + 200 * 5000, 90, "the targets that fit to be scraped")
+        self.assert_within_limit()
+
     def test_targets_leave_room_for_the_results_of_an_aggregation(self):
         targets = self.enter(Targets([(f"t{i}", 20000) for i in range(100)]))
         rule = """prometheus.aggregate "sum" {
@@ -272,10 +299,16 @@ class Overload(Story):
         self.limit = 200 * MIB
         os.environ["GOMEMLIMIT"] = str(self.limit)
         self.addCleanup(os.environ.pop, "GOMEMLIMIT")
-        for kind, settings in (("spanmetrics", "histogram { explicit {} }"), ("servicegraph", "")):
+        buckets = "histogram { explicit {} }"
+        for kind, settings, pages in (("spanmetrics", buckets, 0), ("spanmetrics", buckets, 2), ("servicegraph", "", 0)):
             port = free_port()
-            (self.folder / kind).mkdir()
-            with self.subTest(kind), Alloy(self.folder / kind, CONNECTOR % (port, kind, kind, settings)) as self.alloy:
+            folder = self.folder / f"{kind}{pages}"
+            folder.mkdir()
+            config = CONNECTOR % (port, kind, kind, settings)
+            for page in range(pages):
+                config = config.replace("metrics = [", f"metrics = [otelcol.exporter.prometheus_endpoint.p{page}.input, ")
+                config += f'otelcol.exporter.prometheus_endpoint "p{page}" {{ endpoint = "127.0.0.1:{free_port()}" }}\n'
+            with self.subTest(folder.name), Alloy(folder, config) as self.alloy:
                 for request in range(100):
                     spans = [{"traceId": f"{request + 1:016}{i:016}", "spanId": f"{i + 1:016}", "name": f"{request} {i}", "kind": 3,
                               "attributes": [{"key": "db.name", "value": {"stringValue": f"{request} {i}"}}]} for i in range(1000)]

@@ -203,7 +203,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (call != &fresh) waiting_.erase(waiting);
   }
 
-  bool has_room_for_texts() const REQUIRES(mutex_) {
+  bool has_room_for_texts() REQUIRES(mutex_) {
     constexpr size_t waiting_bytes_max = 256 << 20;
     return waiting_bytes_ < waiting_bytes_max && !share_.is_used_up(0, 2 * waiting_bytes_);
   }

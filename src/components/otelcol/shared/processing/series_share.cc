@@ -1,5 +1,7 @@
 #include "components/otelcol/shared/processing/series_share.h"
 
+#include <set>
+
 #include "base/memory/memory_share.h"
 #include "components/otelcol/shared/destinations.h"
 
@@ -7,24 +9,40 @@ namespace alloy::otelcol {
 namespace {
 
 // The names of destinations are stored, and have always ended in that of the converter or the page.
-bool leads_to_prometheus(const OutputArguments& output) {
+size_t count_prometheus_exporters(const OutputArguments& output) {
+  std::set<std::string> exporters;
   for (const ConsumerPointer& consumer : output.metrics) {
     if (consumer == nullptr) continue;
-    for (const auto& destination : destinations_of(*consumer, otlp::Signal::metrics))
-      if (destination.name.contains("otelcol.exporter.prometheus")) return true;
+    for (const auto& destination : destinations_of(*consumer, otlp::Signal::metrics)) {
+      const std::string& name = destination.name;
+      if (name.contains("otelcol.exporter.prometheus"))
+        exporters.insert(name.substr(name.rfind(' ') + 1));
+    }
   }
-  return false;
+  return exporters.size();
 }
 
 }  // namespace
 
 SeriesShare::SeriesShare(const Options& component, const OutputArguments& output, uint64_t parts,
                          Size size)
-    : series_bytes_(size.own_bytes) {
+    : memory_(component.services.find<MemoryBudget>()),
+      bytes_max_(bytes_of_share(memory_, {.parts = parts})) {
   constexpr size_t prometheus_series_bytes = 112;
-  bytes_max_ = bytes_of_share(component.services.find<MemoryBudget>(), {.parts = parts});
-  if (leads_to_prometheus(output))
-    series_bytes_ += size.prometheus_series * prometheus_series_bytes;
+  series_bytes_ = size.own_bytes + count_prometheus_exporters(output) * size.prometheus_series *
+                                       prometheus_series_bytes;
+}
+
+// Many series stop growing before all input is refused, whoever has the memory. A connector that
+// begins anew at each flush may come back to the size that it has had.
+bool SeriesShare::is_used_up(size_t series, size_t further_bytes) {
+  const size_t bytes = series * series_bytes_;
+  if (bytes + further_bytes >= bytes_max_) return true;
+  if (memory_ == nullptr || bytes <= std::max<uint64_t>(reached_bytes_, memory_->limit() / 16))
+    return false;
+  if (memory_->is_at_least(MemoryLevel::tight)) return true;
+  reached_bytes_ = bytes;
+  return false;
 }
 
 }  // namespace alloy::otelcol

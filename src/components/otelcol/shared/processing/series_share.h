@@ -3,6 +3,7 @@
 // sends it.
 #pragma once
 
+#include "base/memory/memory_budget.h"
 #include "component/component.h"
 #include "components/otelcol/shared/consumer.h"
 
@@ -20,13 +21,13 @@ class SeriesShare {
   // The share is the limit divided by `parts`.
   SeriesShare(const Options& component, const OutputArguments& output, uint64_t parts, Size size);
 
-  bool is_used_up(size_t series, size_t further_bytes) const {
-    return series * series_bytes_ + further_bytes >= bytes_max_;
-  }
+  bool is_used_up(size_t series, size_t further_bytes);
 
  private:
+  MemoryBudget* memory_ = nullptr;
   uint64_t bytes_max_ = UINT64_MAX;
   size_t series_bytes_ = 0;
+  size_t reached_bytes_ = 0;
 };
 
 }  // namespace alloy::otelcol
