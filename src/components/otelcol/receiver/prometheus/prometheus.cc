@@ -93,8 +93,9 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       return samples_within(std::max(memory_bytes / 8, bytes_min), batch, store_);
     };
     const size_t whole_max = samples_for(memory_->limit());
+    const bool is_small = (batch.samples.size() + batch.histograms.size()) / 2 <= whole_max;
     return {.samples = batch.delivery ? whole_max : samples_for(memory_->room()),
-            .whole_metric_max = whole_max};
+            .whole_metric_max = is_small ? SIZE_MAX : whole_max};
   }
 
   Result<> take(const MetricBatch& batch) override {
@@ -107,7 +108,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       }
     }
     const PieceSizes sizes = piece_sizes(batch);
-    if ((batch.samples.size() + batch.histograms.size()) / 2 <= sizes.whole_metric_max)
+    if ((batch.samples.size() + batch.histograms.size()) / 2 <= sizes.samples)
       return convert(batch);
     Result<> first_error;
     size_t number = 0;
