@@ -227,6 +227,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   bool end_in_result_of(const Rule& rule, const Series& series, Reading marker) REQUIRES(mutex_);
   void part_from_other_totals(const Series& series, Place place, Reading sample,
                               const Buckets* histogram, const Scrape& scrape) REQUIRES(mutex_);
+  bool is_former_input_of(const Series& series, InputNumber input) REQUIRES(mutex_);
   void count_parting(const Record& record) REQUIRES(mutex_);
   bool may_arrive(const Scrape& scrape) const REQUIRES(mutex_) {
     if (scrape.facts.previous_push_ms != nullptr)

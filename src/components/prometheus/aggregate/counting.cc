@@ -166,14 +166,19 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
   }
   if (leaps_ahead(last, sample, timing_)) return Counted::invalid;
   if (is_backlog_after_change(sample)) group_of(number).has_had_backlog = true;
-  // One replica neither ends a series nor brings it back.
-  if (!group_of(number).is_total() && precedes_move(sample, last, timing_) &&
-      (replica == 0 || !(last.has_ended || std::isnan(sample.value))))
-    return count_before_move(number, sample, histogram);
-  if (replica == 0) return count_chosen(number, sample, histogram);
+  Group& group = group_of(number);
+  const bool is_before_move = !group.is_total() && precedes_move(sample, last, timing_);
+  if (replica == 0)
+    return is_before_move ? count_before_move(number, sample, histogram)
+                          : count_chosen(number, sample, histogram);
 
   if (number >= choices_.size()) choices_.resize(inputs_.size());
-  Group& group = group_of(number);
+  // One replica neither ends a series, nor brings it back to the place that it has left.
+  if (is_before_move && (!last.has_ended || choices_[number].has_ended_before_move())) {
+    return choices_[number].counts_before_move(replica, sample)
+               ? count_before_move(number, sample, histogram)
+               : Counted::duplicate;
+  }
   group.has_replicas = true;
   const bool ends_gauge = std::isnan(sample.value) && !group.is_total();
   const int64_t end_ms = ends_gauge ? choices_[number].note_marker(sample.time_ms, last) : never;
@@ -232,7 +237,7 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
                              may_have_moved(group, sample.time_ms - turn_ms);
   // Points before `first_time_ms_` are skipped, because a predecessor may have sent them. In a
   // rollout, a sum that wasn't handed over is new, and its gauges have already left the former one.
-  if (sample.time_ms < first_time_ms_ && group.progress.sent_ms == never &&
+  if (sample.time_ms < first_time_of(group.progress) && group.progress.sent_ms == never &&
       (is_total || !is_rolled_out))
     group.progress.skip_until(first_time_ms_);
   Counted counted = Counted::yes;
@@ -367,8 +372,9 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     span.closed_ms = std::max(since_ms, first_time_ms_);
   } else if (span.from_ms < first_time_ms_) {
     const Progress& progress = group_of(number).progress;
-    if (progress.sent_ms == never || progress.zero_ms >= first_time_ms_)
-      span.counted_ms = first_time_ms_;
+    const int64_t first_ms = first_time_of(progress);
+    if (span.from_ms < first_ms && (progress.sent_ms == never || progress.zero_ms >= first_ms))
+      span.counted_ms = first_ms;
   }
   const Buckets* before = histogram_of(number);
   Amount increase;

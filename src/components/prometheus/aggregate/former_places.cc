@@ -97,6 +97,16 @@ void Aggregator::follow_own_result(const Series& series, Place former) {
   muted_.push_back(store_.share(series));
 }
 
+// An input only has the slot of the replica that came last, which may have ended its gauge since.
+bool Aggregator::is_former_input_of(const Series& series, InputNumber input) {
+  if (table_.input(input).slot == series.slot()) return true;
+  const Group& group = table_.group_of(input);
+  if (replica_of(series) == 0 || group.is_total()) return false;
+  store_.labels_of(series, labels_);
+  take_replica_label();
+  return table_.input(input).id == stable_hash(labels_, group.hash);
+}
+
 // The former place ends at the time at which the new one begins, so no sum has the series twice.
 // Returns that time.
 int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
@@ -130,7 +140,7 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   if (place.input != 0 && step_ms != 0 && move_ms < now_ms_ + future_max_ms &&
       !table_.group_of(former.input).is_total() && !table_.group_of(place.input).is_total())
     time_ms = std::max(time_ms, move_ms);
-  if (table_.input(former.input).slot == series.slot()) end_input(former.input, time_ms);
+  if (is_former_input_of(series, former.input)) end_input(former.input, time_ms);
   return time_ms;
 }
 

@@ -25,6 +25,11 @@ bool add_buckets(std::unique_ptr<Buckets>& sum, const Buckets& other) {
   return true;
 }
 
+bool continues(const Progress& later, const Progress& earlier) {
+  return later.zero_ms != 0 && later.zero_ms == earlier.zero_ms &&
+         later.sent_ms >= earlier.sent_ms && later.sent.size() >= earlier.sent.size();
+}
+
 }  // namespace
 
 bool Amount::add(const Amount& other) {
@@ -156,6 +161,40 @@ Amount Progress::take_late(int64_t time_ms) {
   const int64_t last_ms = std::max({sent_ms, sent_ms == never ? began_ms : never, int64_t{0}});
   if (late.is_zero() || time_ms <= last_ms) return {};
   return late.take(share_of(time_ms - last_ms, late_until_ms - last_ms));
+}
+
+void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
+  if (std::exchange(ours.written_ms, theirs.written_ms) == theirs.written_ms) return;
+  const bool have_both_sent = ours.sent_ms != never && theirs.sent_ms != never;
+  ours.must_restart = ours.must_restart || theirs.must_restart ||
+                      (have_both_sent && !continues(ours, theirs) && !continues(theirs, ours));
+  if (have_both_sent && theirs.sent_ms <= ours.sent_ms) return;
+  if (theirs.sent_ms != never) {
+    // Our own windows may overlap with theirs, and would then count twice.
+    ours.windows.clear();
+    ours.late = {};
+    ours.sent = {};
+    ours.sent.add(theirs.sent);
+    ours.sent_ms = theirs.sent_ms;
+    ours.before_stop_ms = theirs.before_stop_ms;
+    ours.rate = theirs.rate;
+    ours.zero_ms = theirs.zero_ms;
+    ours.is_open = theirs.is_open;
+    ours.is_own = theirs.is_own;
+    ours.own_points.clear();
+    ours.began_ms = never;
+  }
+  if (theirs.began_ms != never) ours.begin_at(theirs.began_ms);
+  ours.skip_until(theirs.first_point_ms);
+  ours.newest_ms = std::max(ours.newest_ms, theirs.newest_ms);
+  ours.late.add(theirs.late);
+  ours.late_until_ms = std::max(ours.late_until_ms, theirs.late_until_ms);
+  for (const Window& window : theirs.windows) {
+    if (window.end_ms < ours.sent_ms) continue;
+    const int64_t end_ms = timing.end_from(std::max(window.end_ms, ours.sent_ms + 1));
+    ours.window_at(end_ms).increase.add(window.increase);
+    if (end_ms == window.end_ms) ours.window_at(end_ms).values.add(window.values);
+  }
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -159,7 +159,8 @@ struct Progress {
   bool is_replaced = false;   // The records of `written_ms` were ahead of what was here.
   bool is_copy = false;       // It comes from copies.h, and gives way to what an owner hands over.
   bool is_own = false;        // It has the values of its one series, which has the same labels.
-  Amount sent;                // The last total.
+  bool is_handed_over = false;  // Its former owner has told all that it had counted and sent.
+  Amount sent;                  // The last total.
   // Increases of intervals that were already closed. They are added bit by bit until
   // `late_until_ms`, because all at once they would be a spike.
   Amount late;
@@ -167,5 +168,9 @@ struct Progress {
   std::vector<Window> windows;       // They are sorted by time.
   std::vector<OwnPoint> own_points;  // So are these. They aren't stored: the next one makes up.
 };
+
+// The total goes on from the side that has sent it last. If the two have different histories, the
+// backend may have either value, and any but zero could look like a jump.
+void join_totals(Progress& ours, const Progress& theirs, const Timing& timing);
 
 }  // namespace alloy::prometheus::aggregate

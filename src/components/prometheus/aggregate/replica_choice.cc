@@ -30,4 +30,16 @@ ReplicaChoice::Verdict ReplicaChoice::judge(Replica sender, const Reading& sampl
   return Verdict::takes_over;
 }
 
+bool ReplicaChoice::counts_before_move(Replica sender, const Reading& sample) {
+  const bool is_marker = std::isnan(sample.value);
+  if (!is_made()) chosen_ = sender;
+  if (sender == chosen_) {
+    has_resigned_ = is_marker;
+  } else {
+    other_ms_ = is_marker ? never : sample.time_ms;
+  }
+  has_ended_before_move_ = has_resigned_ && other_ms_ == never;
+  return !is_marker || has_ended_before_move_;
+}
+
 }  // namespace alloy::prometheus::aggregate

@@ -14,6 +14,10 @@ class ReplicaChoice {
 
   // `last` is the newest sample of the series that has counted.
   Verdict judge(Replica sender, const Reading& sample, const Reading& last, const Timing& timing);
+  // Judges a sample of a gauge that is dated ahead. Each value counts, and the last sender's
+  // marker.
+  bool counts_before_move(Replica sender, const Reading& sample);
+  bool has_ended_before_move() const { return has_ended_before_move_; }
   bool is_made() const { return chosen_ != 0; }
   // Returns the time of the first staleness marker after `last` that has arrived from any sender.
   int64_t note_marker(int64_t time_ms, const Reading& last) {
@@ -25,7 +29,8 @@ class ReplicaChoice {
  private:
   Replica chosen_ = 0;
   bool has_resigned_ = false;  // It has sent a staleness marker, while another sender went on.
-  int64_t ended_ms_ = never;   // The time of the staleness marker that has counted.
+  bool has_ended_before_move_ = false;
+  int64_t ended_ms_ = never;  // The time of the staleness marker that has counted.
   int64_t marker_ms_ = never;
   int64_t other_ms_ = never;  // The time of the last value of another sender, unless that ended.
 };

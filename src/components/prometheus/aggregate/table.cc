@@ -29,47 +29,6 @@ uint32_t take_free(std::vector<Entry>& entries, std::vector<uint32_t>& free) {
   return number;
 }
 
-bool continues(const Progress& later, const Progress& earlier) {
-  return later.zero_ms != 0 && later.zero_ms == earlier.zero_ms &&
-         later.sent_ms >= earlier.sent_ms && later.sent.size() >= earlier.sent.size();
-}
-
-// The total goes on from the side that has sent it last. If the two have different histories, the
-// backend may have either value, and any but zero could look like a jump.
-void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
-  if (std::exchange(ours.written_ms, theirs.written_ms) == theirs.written_ms) return;
-  const bool have_both_sent = ours.sent_ms != never && theirs.sent_ms != never;
-  ours.must_restart = ours.must_restart || theirs.must_restart ||
-                      (have_both_sent && !continues(ours, theirs) && !continues(theirs, ours));
-  if (have_both_sent && theirs.sent_ms <= ours.sent_ms) return;
-  if (theirs.sent_ms != never) {
-    // Our own windows may overlap with theirs, and would then count twice.
-    ours.windows.clear();
-    ours.late = {};
-    ours.sent = {};
-    ours.sent.add(theirs.sent);
-    ours.sent_ms = theirs.sent_ms;
-    ours.before_stop_ms = theirs.before_stop_ms;
-    ours.rate = theirs.rate;
-    ours.zero_ms = theirs.zero_ms;
-    ours.is_open = theirs.is_open;
-    ours.is_own = theirs.is_own;
-    ours.own_points.clear();
-    ours.began_ms = never;
-  }
-  if (theirs.began_ms != never) ours.begin_at(theirs.began_ms);
-  ours.skip_until(theirs.first_point_ms);
-  ours.newest_ms = std::max(ours.newest_ms, theirs.newest_ms);
-  ours.late.add(theirs.late);
-  ours.late_until_ms = std::max(ours.late_until_ms, theirs.late_until_ms);
-  for (const Window& window : theirs.windows) {
-    if (window.end_ms < ours.sent_ms) continue;
-    const int64_t end_ms = timing.end_from(std::max(window.end_ms, ours.sent_ms + 1));
-    ours.window_at(end_ms).increase.add(window.increase);
-    if (end_ms == window.end_ms) ours.window_at(end_ms).values.add(window.values);
-  }
-}
-
 // A gauge begins anew, because its copy may have series that have ended since.
 bool needs_copy(const Group& group, const Progress& copy) {
   if (!group.is_total() && !copy.sent.histogram) return false;
@@ -293,6 +252,9 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   group.progress.is_replaced = is_further_record ? group.progress.is_replaced && !group.is_here
                                                  : theirs.sent_ms > group.progress.sent_ms;
   join_totals(group.progress, theirs, timing_);
+  if (!theirs.is_copy) group.progress.is_handed_over = true;
+  // Its series may all have left, so that only the total tells what it is.
+  if (theirs.sent.histogram) group.take_form_of(*theirs.sent.histogram);
   group.progress.is_copy = theirs.is_copy && !group.is_here;
   // A backend refuses points from long ago, and the rest of their request with them.
   if (now_ms - record.progress->written_ms > timing_.stale_after_ms) {

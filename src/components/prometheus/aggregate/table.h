@@ -226,6 +226,11 @@ class Table {
   void finish_gathering(const OwnerTest& is_chosen);
   // Another process may have sent the same results until then, so new ones begin no earlier.
   int64_t first_time() const { return first_time_ms_; }
+  // Returns the time until which an unknown predecessor may have sent this result.
+  int64_t first_time_of(const Progress& progress) const {
+    return progress.is_handed_over ? std::min(first_time_ms_, progress.first_point_ms)
+                                   : first_time_ms_;
+  }
   void set_first_time(int64_t time_ms) { first_time_ms_ = time_ms; }
   bool is_singleton() const { return is_singleton_; }
   void set_singleton(bool is_singleton) { is_singleton_ = is_singleton; }

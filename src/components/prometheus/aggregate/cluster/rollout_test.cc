@@ -53,6 +53,95 @@ TEST_CASE("a counter that moves to a member with other rules counts once, and wh
         doctest::Approx(20 * 9 * 60));
 }
 
+TEST_CASE("a total that is handed over before its first point keeps the time before the start") {
+  Targets node{.is_shared = true};
+  node.bench.aggregator->place_groups(all_results, no_results);
+  node.scrape_for(60);
+  const std::string handover = node.bench.aggregator->state();
+  node.bench.disk.clear();
+  node.bench.start();
+  node.bench.aggregator->place_groups(all_results, no_results);
+  node.bench.aggregator->take_records(handover);
+  node.scrape_for(240);
+  node.count = 0;
+  node.scrape_for(300);
+  CHECK(last_value_of(node.bench, "c_total") == doctest::Approx(20 * 4 * 60));
+}
+
+TEST_CASE("a total of histograms stays one when it is restored without its series") {
+  Bench bench(10s);
+  const auto push = [&](int second) {
+    if (second % 5 == 0) bench.push_histogram("h,pod=a", bench.now_ms(), one_bucket(second + 1, 3));
+  };
+  bench.pass(60, push);
+  const std::string state = bench.aggregator->state();
+  bench.disk.clear();
+  REQUIRE(read_records(state, [&](const Record& record, std::string_view) {
+    if (!record.progress) return;
+    RecordWriter writer;
+    writer.begin(record.head, *bench.store.intern(record.labels), nullptr);
+    writer.add_progress(*record.progress, bench.now_ms());
+    writer.add_windows(*record.progress, record.interval_ms, 0);
+    writer.end(bench.disk);
+  }));
+  bench.start();
+  bench.pass(600);
+  CHECK(last_value_of(bench, "h") == 55);
+}
+
+TEST_CASE("a gauge of a pair that waits for its new sum ends once both senders have ended it") {
+  Bench bench(1min);
+  bench.arguments().replica_label = "replica";
+  bench.configure();
+  const auto push_for = [&](int seconds, double of_one, double of_other) {
+    bench.pass(seconds, [&](int second) {
+      const bool is_one = second % 10 == 0;
+      if (second % 5 != 0) return;
+      const std::string sender = is_one ? ",replica=1" : ",replica=2";
+      bench.push({{"g,job=a,pod=stays" + sender, 1}});
+      if (const double value = is_one ? of_one : of_other; value != 0)
+        bench.push({{"g,job=a,pod=ends" + sender, value}});
+    });
+  };
+  push_for(200, 10, 10);
+  while (bench.now_ms() % 60'000 != 0) push_for(1, 0, 0);
+  push_for(60, 10, 10);
+  const auto change_rule = [&] {
+    bench.without = {"pod", "job"};
+    bench.configure();
+  };
+  double remaining = 0;
+  SUBCASE("both end it") {
+    change_rule();
+    push_for(10, 10, 10);
+    push_for(10, stale_marker(), stale_marker());
+  }
+  SUBCASE("one goes on") {
+    change_rule();
+    push_for(10, 10, 10);
+    push_for(10, stale_marker(), remaining = 10);
+  }
+  SUBCASE("it misses one scrape of each") {
+    change_rule();
+    push_for(10, 10, 10);
+    push_for(10, stale_marker(), stale_marker());
+    remaining = 10;
+  }
+  SUBCASE("the change comes between their markers") {
+    bench.push({{"g,job=b,pod=alone,replica=1", 5}, {"g,job=b,pod=alone,replica=2", 5}});
+    push_for(60, 10, 10);
+    bench.push({{"g,job=b,pod=alone,replica=1", 5}, {"g,job=b,pod=alone,replica=2", 5}});
+    push_for(10, stale_marker(), stale_marker());
+    bench.push({{"g,job=b,pod=alone,replica=1", stale_marker()}});
+    change_rule();
+    bench.push({{"g,job=b,pod=alone,replica=2", stale_marker()}});
+  }
+  push_for(200, 0, remaining);
+  CHECK(bench.backend->gauges_at(bench.now_ms()) == 1 + remaining);
+  for (const auto& [time_ms, value] : bench.backend->histories.at("g"))
+    CHECK(value == 1 + remaining);
+}
+
 TEST_CASE("the copy of a sum doesn't end it while its owner may still hand it over") {
   bool is_handed_over = true;
   bool moves_on = false;
