@@ -122,7 +122,10 @@ class ManyConnections(Story):
         self.assertLess(peak_bytes(alloy.child.pid), 1.5 * LIMIT)
 
     def test_long_headers_without_an_end_keep_no_other_request_out(self):
-        for connection in self.start("otelcol.receiver.otlp", "http"):
+        connections = self.start("otelcol.receiver.otlp", "http")
+        # They are accepted in order. One that is accepted after the headers of others may be refused for memory instead.
+        eventually(lambda: post(self.port, "/v1/logs", b"") == 200, what="all to be accepted")
+        for connection in connections:
             connection.sendall(b"POST /v1/logs HTTP/1.1\r\nA: " + b"x" * 60_000)
         refused = r'alloy_connections_refused_total\{.*reason="head_too_large".*\} (\d+)'
         eventually(lambda: int(re.search(refused, http(self.alloy.url("/metrics"))[1])[1]) >= CONNECTIONS // 2, what="refusals")

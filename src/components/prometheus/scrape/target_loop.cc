@@ -257,9 +257,11 @@ Task<> TargetLoop::scrape() {
   auto body = environment_.buffers.bodies.borrow();
   Fetched fetched = co_await fetch(held, &*body);
   if (is_stopped() || is_silent()) co_return;
-  if (fetched.lacks_memory) {
+  // Memory may have run out while this page was on its way.
+  ScrapeGate* const gate = environment_.gate;
+  if (fetched.lacks_memory || (gate != nullptr && gate->must_give_way(turn_))) {
     // The series of all targets may leave no room for any page, and nothing else would free them.
-    if (environment_.gate != nullptr && environment_.gate->has_many_series()) give_up_series();
+    if (gate != nullptr && gate->has_many_series()) give_up_series();
     co_return shed(ShedReason::memory);
   }
 

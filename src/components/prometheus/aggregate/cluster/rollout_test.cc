@@ -78,7 +78,7 @@ TEST_CASE("a total of histograms stays one when it is restored without its serie
   bench.disk.clear();
   REQUIRE(read_records(state, [&](const Record& record, std::string_view) {
     if (!record.progress) return;
-    RecordWriter writer;
+    RecordWriter writer(bench.store.pool());
     writer.begin(record.head, *bench.store.intern(record.labels), nullptr);
     writer.add_progress(*record.progress, bench.now_ms());
     writer.add_windows(*record.progress, record.interval_ms, 0);
