@@ -77,7 +77,11 @@ Result<std::shared_ptr<const re2::RE2>> DataPatternBudget::compile(const std::st
   const auto known = std::ranges::find(recent, source, &re2::RE2::pattern);
   std::shared_ptr<const re2::RE2> pattern = known != recent.end() ? *known : nullptr;
   if (!pattern) {
-    if (estimate_cost(source).steps > compilation_steps_max) return too_costly();
+    if (estimate_cost(source).steps > compilation_steps_max) {
+      // Callers that have their own word for a bad pattern learn the reason from check().
+      current_->budget_.require_steps(limits_of_use.steps + 1);
+      return too_costly();
+    }
     TRY(pattern,
         compile_pattern(source, is_in_debt ? ordinary_program_bytes_max : pattern_bytes_usual));
     if (!is_in_debt) recent.push_back(pattern);

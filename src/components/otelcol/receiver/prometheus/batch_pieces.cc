@@ -117,6 +117,9 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
       piece_of(each.series).samples.push_back(each);
   }
   for (const auto& each : batch.histograms) piece_of(each.series).histograms.push_back(each);
+  std::erase_if(pieces, [](const BatchPiece& piece) {
+    return piece.samples.empty() && piece.histograms.empty();
+  });
   for (BatchPiece& piece : pieces) add_origins(origins, store, piece);
   return pieces;
 }
