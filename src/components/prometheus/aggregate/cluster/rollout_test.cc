@@ -93,6 +93,11 @@ TEST_CASE("a gauge of a pair that waits for its new sum ends once both senders h
   Bench bench(1min);
   bench.arguments().replica_label = "replica";
   bench.configure();
+  // A receiver keeps its series, by which the aggregator remembers their places.
+  std::vector<SeriesRef> kept;
+  for (const std::string name : {"g,job=a,pod=stays", "g,job=a,pod=ends", "g,job=b,pod=alone"})
+    for (const char* sender : {",replica=1", ",replica=2"})
+      kept.push_back(sample_text::series_named(bench.store, name + sender));
   const auto push_for = [&](int seconds, double of_one, double of_other) {
     bench.pass(seconds, [&](int second) {
       const bool is_one = second % 10 == 0;
