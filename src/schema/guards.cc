@@ -7,7 +7,7 @@
 
 #include "base/contains.h"
 #include "schema/encode.h"
-#include "schema/guard_gaps.h"
+#include "schema/guards/guard_gaps.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"
 #include "values/secret.h"

@@ -6,7 +6,7 @@
 #include "runtime/nodes/node_scope.h"
 #include "runtime/nodes/quoted_secrets.h"
 #include "runtime/reload/preparation.h"
-#include "schema/guard_gaps.h"
+#include "schema/guards/guard_gaps.h"
 #include "syntax/parser.h"
 #include "text/digest.h"
 #include "values/secret.h"

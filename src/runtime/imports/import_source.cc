@@ -8,7 +8,7 @@
 #include "runtime/nodes/quoted_secrets.h"
 #include "runtime/reload/config_watch.h"
 #include "runtime/testing/test_files.h"
-#include "schema/guard_gaps.h"
+#include "schema/guards/guard_gaps.h"
 
 namespace alloy::runtime {
 namespace {

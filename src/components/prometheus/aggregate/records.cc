@@ -178,6 +178,8 @@ void read_progress_field(const ProtobufReader& in, Progress& progress) {
   if (in.field() == own_field) progress.is_own = true;
 }
 
+bool read_fields(std::string_view bytes, Record& record);
+
 bool read_field(const ProtobufReader& in, Record& record) {
   switch (in.field()) {
     case label_field:
@@ -237,17 +239,19 @@ bool read_field(const ProtobufReader& in, Record& record) {
     case contest_field:
       record.is_contested = true;
       return true;
-    case parting_field: {
-      if (std::exchange(record.is_parting, true)) return false;
-      ProtobufReader inner(in.bytes());
-      while (inner.next())
-        if (!read_field(inner, record)) return false;
-      return !inner.is_broken();
-    }
+    case parting_field:
+      return !std::exchange(record.is_parting, true) && read_fields(in.bytes(), record);
     default:
       if (record.progress) read_progress_field(in, *record.progress);
       return true;  // A later version may add fields.
   }
+}
+
+bool read_fields(std::string_view bytes, Record& record) {
+  ProtobufReader in(bytes);
+  while (in.next())
+    if (!read_field(in, record)) return false;
+  return !in.is_broken();
 }
 
 bool read_record(std::string_view bytes, Record& record) {

@@ -1,3 +1,4 @@
+// A delivery only reads the beginning of its answer.
 #include "net/gzip/gzip.h"
 #include "net/http/client/http_client.h"
 #include "net/testing/http_test_support.h"

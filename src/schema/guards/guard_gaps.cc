@@ -1,4 +1,4 @@
-#include "schema/guard_gaps.h"
+#include "schema/guards/guard_gaps.h"
 
 #include <algorithm>
 #include <set>
