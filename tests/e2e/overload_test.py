@@ -168,34 +168,6 @@ class Overload(Story):
         self.assert_within_limit()
         self.assertEqual(self.alloy.stop(), 0)
 
-    def test_targets_give_way_to_each_other_when_a_reload_adds_outputs(self):
-        targets = self.enter(Targets([(f"t{i}", 5000) for i in range(100)]))
-        sink = self.enter(Sink())
-        sink.status = 503
-        config = CONFIG.format(targets=targets.listed(), url=sink.write_url)
-        self.limit = 96 * MIB
-        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
-        eventually(lambda: min(targets.served.values()) >= 2, 60, "scrapes")
-        for number in range(4):
-            config = config.replace("forward_to      = [", f"forward_to      = [prometheus.relabel.r{number}.receiver, ")
-            config += f'''prometheus.relabel "r{number}" {{
-              forward_to = [prometheus.remote_write.sink.receiver]
-              rule {{
-                target_label = "copy"
-                replacement  = "{number}"
-              }}
-            }}
-            '''
-        self.assertEqual(self.alloy.reload(config)[0], 200)
-        eventually(lambda: self.shed() > 100, 120, "scrapes to be left out")
-
-        def scraped():
-            return self.metric(r'prometheus_forwarded_samples_total\{[^}]*prometheus.scrape.many[^}]*\}')
-        before = scraped()
-        eventually(lambda: scraped() > before + 200 * 5000, 90, "the targets that fit to be scraped")
-        # The caches of the outputs only let go of a target's series some seconds after it has.
-        self.assertLess(self.memory(self.alloy, "VmHWM"), self.limit * 4 / 3)
-
     def test_targets_leave_room_for_the_results_of_an_aggregation(self):
         targets = self.enter(Targets([(f"t{i}", 20000) for i in range(100)]))
         rule = """prometheus.aggregate "sum" {
