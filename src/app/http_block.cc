@@ -5,7 +5,7 @@
 #include "app/windows_certificate_filter.h"
 #include "base/text.h"
 #include "net/tls/tls_context.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "values/secret.h"
 
 namespace alloy::app {

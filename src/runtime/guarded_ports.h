@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/mutex.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 
 namespace alloy::runtime {
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "schema/find_field.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "schema/hidden.h"
 #include "schema/member_access.h"
 #include "syntax/dynamic_block.h"

@@ -7,6 +7,7 @@
 #include "base/formats/stray_password.h"
 #include "base/formats/url_credentials.h"
 #include "schema/find_field.h"
+#include "schema/member_access.h"
 #include "values/secret.h"
 
 namespace alloy {

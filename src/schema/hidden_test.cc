@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "schema/json.h"
 
 namespace alloy {

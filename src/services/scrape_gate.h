@@ -84,7 +84,7 @@ class ScrapeGate {
   const double window_min_;
   MetricRegistry* metrics_ = nullptr;
   std::once_flag are_metrics_registered_;
-  std::atomic<size_t> series_ = 0;  // Those of all targets.
+  std::atomic<size_t> series_ = 0;  // This is the sum over all targets.
   std::atomic<size_t> known_targets_ = 0;
   Event crowded_;  // Somebody waits.
   mutable Mutex mutex_;

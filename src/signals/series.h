@@ -1,8 +1,8 @@
 // Interned series: each label set of a metric exists once as an immutable object that everybody
 // shares.
 //
-// A series is identified by its address while somebody holds a reference. Caches that are arrays
-// use its slot, which is dense and reused. Its uid is never reused and shows whether a slot still
+// A series is identified by its address while somebody holds a reference. A SlotTable
+// uses its slot, which is dense and reused. Its uid is never reused and shows whether a slot still
 // belongs to the same series.
 #pragma once
 

@@ -118,7 +118,7 @@ class Program {
   prometheus::aggregate::Neighbours aggregators_;
   SharedHttpClients http_clients_{core_count()};
   prometheus::scrape::ScrapeBuffers scrape_buffers_{core_count(), real_clock()};
-  const std::shared_ptr<void> buffers_are_tidied_ = memory_.on_rest([this] {
+  const std::shared_ptr<void> memory_is_tidied_ = memory_.on_rest([this] {
     scrape_buffers_.tidy();
     if (memory_.is_at_least(MemoryLevel::tight)) series_.trim();
   });

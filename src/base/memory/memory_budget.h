@@ -53,7 +53,7 @@ class MemoryBudget {
     if (is_short) has_refused_ = true;
     return is_short;
   }
-  // Has freed memory returned, and caches swept, soon.
+  // Asks the memory watch to sweep caches and return freed memory soon.
   void note_shortage() { has_refused_ = true; }
   // Tells whether there was a shortage, also of reserve() or of headroom, since the last call.
   bool take_shortage() { return has_refused_.exchange(false); }
@@ -99,7 +99,8 @@ class MemoryBudget {
 // scrape targets would fill it in between, and keep it. Requests may use it, since they end.
 class Headroom {
  public:
-  // Of those that are only needed for a moment, and so in turn, the largest counts.
+  // Components that need their headroom only for a moment take turns, so the budget keeps just the
+  // largest of theirs free. It adds up all others.
   enum class Use : uint8_t { side_by_side, in_turn };
   // The budget is null without a limit.
   explicit Headroom(MemoryBudget* memory, Use use = Use::side_by_side)

@@ -19,7 +19,7 @@ class SlotTable {
     Entry* entry = find(slot);
     return entry != nullptr ? *entry : add_page(slot);
   }
-  // Returns null or a new entry for a slot that hasn't been used.
+  // For a slot that hasn't been used, this returns null, or `Entry{}` if a neighbour has been.
   Entry* find(uint32_t slot) const {
     const size_t number = slot / page_entries;
     Page* page = number < pages_.size() ? pages_[number].get() : nullptr;

@@ -5,7 +5,7 @@
 #include "runtime/reload/preparation.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 
 namespace alloy::runtime {
 namespace {

@@ -13,7 +13,7 @@
 #include "runtime/reload/standstill.h"
 #include "schema/decode.h"
 #include "schema/encode.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "schema/json.h"
 #include "schema/warnings.h"
 #include "text/patterns/compile_pattern.h"

@@ -7,7 +7,7 @@
 #include "runtime/nodes/value_nodes.h"
 #include "runtime/reload/preparation.h"
 #include "runtime/sketch/unknown.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "schema/json.h"
 
 namespace alloy::runtime {

@@ -10,7 +10,7 @@
 #include "runtime/sketch/unknown.h"
 #include "schema/check.h"
 #include "schema/decode.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "schema/json.h"
 #include "syntax/literal.h"
 

@@ -20,7 +20,7 @@
 #include "runtime/graph/declares.h"
 #include "runtime/graph/searchable_scope.h"
 #include "runtime/outcome.h"
-#include "schema/guards_in_text.h"
+#include "schema/guards/guards_in_text.h"
 #include "syntax/ast.h"
 #include "values/same_value.h"
 

@@ -11,7 +11,7 @@
 #include "runtime/reload/update_order.h"
 #include "schema/encode.h"
 #include "schema/find_field.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 
 namespace alloy::runtime {
 namespace {

@@ -72,16 +72,17 @@ Result<std::shared_ptr<const re2::RE2>> DataPatternBudget::compile(const std::st
                                                                    int64_t bytes_max) {
   if (current_ == nullptr || ThreadBudget::current() != &current_->budget_)
     return compile_pattern(source, bytes_max);
+  // Callers that have their own word for a bad pattern learn the reason from check().
+  const auto refuse = [] {
+    current_->budget_.require_steps(limits_of_use.steps + 1);
+    return too_costly();
+  };
   const bool is_in_debt = current_->debt_ > debt_max;
   auto& recent = patterns_of_thread.recent;
   const auto known = std::ranges::find(recent, source, &re2::RE2::pattern);
   std::shared_ptr<const re2::RE2> pattern = known != recent.end() ? *known : nullptr;
   if (!pattern) {
-    if (estimate_cost(source).steps > compilation_steps_max) {
-      // Callers that have their own word for a bad pattern learn the reason from check().
-      current_->budget_.require_steps(limits_of_use.steps + 1);
-      return too_costly();
-    }
+    if (estimate_cost(source).steps > compilation_steps_max) return refuse();
     TRY(pattern,
         compile_pattern(source, is_in_debt ? ordinary_program_bytes_max : pattern_bytes_usual));
     if (!is_in_debt) recent.push_back(pattern);
@@ -89,7 +90,7 @@ Result<std::shared_ptr<const re2::RE2>> DataPatternBudget::compile(const std::st
   }
   const bool is_large = pattern->error_code() == re2::RE2::ErrorPatternTooLarge ||
                         pattern->ProgramSize() > ordinary_instructions_max;
-  if (is_large && is_in_debt) return too_costly();
+  if (is_large && is_in_debt) return refuse();
   current_->has_large_pattern_ |= is_large;
   return pattern;
 }

@@ -264,14 +264,12 @@ bool read_record(std::string_view bytes, Record& record) {
   record.replica = 0;
   record.is_contested = record.is_parting = false;
   record.inputs.clear();
-  ProtobufReader in(bytes);
-  while (in.next())
-    if (!read_field(in, record)) return false;
+  if (!read_fields(bytes, record)) return false;
   if (record.progress) {
     for (const Record::Input& input : record.inputs)
       if (std::isnan(input.reading.value)) return false;
   }
-  return !in.is_broken();
+  return true;
 }
 
 }  // namespace

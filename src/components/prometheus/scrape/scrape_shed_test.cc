@@ -50,10 +50,11 @@ struct Fixture {
   std::shared_ptr<SizeCollector> collector = std::make_shared<SizeCollector>();
   ComponentHarness scrape{prometheus_scrape};
   std::atomic<uint64_t> used = 0;
-  MemoryBudget memory{1'000'000'000, scrape.clock(), [this] { return used.load(); }};
+  const uint64_t limit;
+  MemoryBudget memory{limit, scrape.clock(), [this] { return used.load(); }};
   ScrapeGate gate{scrape.clock(), memory, 1};
 
-  Fixture() {
+  explicit Fixture(uint64_t memory_limit = 1'000'000'000) : limit(memory_limit) {
     scrape.services().add<SeriesStore>(store);
     scrape.services().add<ComponentHttp>(target);
     scrape.services().add<MemoryBudget>(memory);
@@ -109,6 +110,18 @@ TEST_CASE_FIXTURE(Fixture, "a target that needs no more memory is scraped all th
   const int batches = collector->batches;
   CHECK(eventually([&] { return collector->batches > batches + 2; }));
   CHECK(collector->last_size == 1005);
+}
+
+TEST_CASE("a known target with many series gives them up when memory runs out, and returns") {
+  Fixture f(1'500'000);
+  REQUIRE(f.eventually([&] { return f.collector->batches > 0; }));
+  f.use(f.limit);
+  REQUIRE(f.eventually([&] { return f.store.size() < 100; }));
+  CHECK(f.eventually([&] { return f.scrape.health().state == HealthState::unhealthy; }));
+  const int batches = f.collector->batches;
+  f.use(0);
+  REQUIRE(f.eventually([&] { return f.collector->batches > batches; }));
+  CHECK(f.collector->last_size == 1005);
 }
 
 TEST_CASE_FIXTURE(Fixture, "a body that there is no room for is not read") {

@@ -11,7 +11,7 @@ namespace {
 constexpr size_t body_size_max = size_t{512} << 20;
 
 // Returns the maximum size of a body. A growing buffer temporarily exists twice, and other buffers
-// grow as well. A known target needs nothing that lasts, so it may bring what it has brought.
+// grow as well. The page of a known target adds no series, so it may be as large as its last one.
 size_t room_for(const std::string& body, size_t known_bytes, MemoryBudget* memory) {
   if (memory == nullptr || memory->limit() == 0) return SIZE_MAX;
   return std::max<size_t>({memory->room() / 4, body.capacity(), known_bytes + known_bytes / 8, 1});

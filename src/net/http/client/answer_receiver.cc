@@ -128,6 +128,10 @@ bool AnswerReceiver::receive_body(std::string_view piece) {
     has_enough_ = response_.wire_size > redirect_body_max;
     return !has_enough_;
   }
+  if (request_.cuts_body && !decoder_ && piece.size() > sink_.room()) {
+    has_enough_ = keep(sink_.write(piece.substr(0, sink_.room())));
+    return false;
+  }
   Result<> taken = decoder_ ? decoder_->decode(piece, sink_) : sink_.write(piece);
   has_enough_ = (holds_error_text_ && response_.body.size() > error_text_max) ||
                 (request_.cuts_body && !taken && taken.error().kind() == ErrorKind::full);

@@ -34,6 +34,7 @@ TEST_CASE("a long receipt is cut on every transport, and its status counts") {
   REQUIRE(response);
   CHECK(response->status == 202);
   CHECK(response->body.size() <= 1 << 20);
+  CHECK(response->body.starts_with("xxx"));
 }
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include "components/loki/source/syslog/arguments.h"
 #include "components/loki/source/syslog/listener.h"
 #include "components/shared/listener.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 
 namespace alloy::loki::source_syslog {
 namespace {

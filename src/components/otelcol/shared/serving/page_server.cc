@@ -1,7 +1,7 @@
 #include "components/otelcol/shared/serving/page_server.h"
 
 #include "components/otelcol/shared/receiving/http_gate.h"
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 
 namespace alloy::otelcol {
 namespace {

@@ -11,6 +11,7 @@ double last_value_of(const Bench& bench, const std::string& name) {
   const History& history = bench.backend->histories.at(name);
   const auto last = std::ranges::find_if(
       history.rbegin(), history.rend(), [](const auto& point) { return !std::isnan(point.value); });
+  REQUIRE(last != history.rend());
   return last->value;
 }
 

@@ -1,4 +1,4 @@
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 
 #include <algorithm>
 #include <functional>

@@ -1,11 +1,11 @@
-#include "schema/guards_in_text.h"
+#include "schema/guards/guards_in_text.h"
 
 #include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "schema/guards.h"
+#include "schema/guards/guards.h"
 #include "syntax/dynamic_block.h"
 
 namespace alloy {
