@@ -152,12 +152,11 @@ class Alloy(Process):
         return super().start()
 
     def wait_ready(self, timeout=None):
-        def ready():
-            if not self.alive():
-                raise AssertionError("alloy ended")
-            return http(self.url("/-/ready"))[0] == 200
+        def settled():
+            return not self.alive() or http(self.url("/-/ready"))[0] == 200
         try:
-            eventually(ready, timeout or self.patience, "alloy to be ready")
+            eventually(settled, timeout or self.patience, "alloy to be ready")
+            assert self.alive(), f"alloy ended with status {self.child and self.child.returncode}"
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.log()[-4000:]}") from None
 

@@ -13,7 +13,7 @@ import time
 import unittest
 
 from everything import Everything, Traffic
-from peers import Alloy, Story
+from peers import BUSY, Alloy, Story
 
 STOPS = int(os.environ.get("ALLOY_STRESS_STOPS", "3"))
 SEED = int(os.environ.get("ALLOY_STRESS_SEED", "1"))
@@ -95,7 +95,7 @@ class StopStress(Story):
             with node.traffic_of_one_life():
                 # Every third stop comes while the program is still starting.
                 if i % 3:
-                    node.wait_ready()
+                    node.wait_ready(PATIENCE / BUSY)
                     self.disturb(node)
                 self.pause()
                 signals = self.random.choice(((signal.SIGTERM,), (signal.SIGINT,),
