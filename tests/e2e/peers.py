@@ -16,6 +16,7 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 import urllib.error
@@ -161,7 +162,8 @@ class Alloy(Process):
             raise AssertionError(f"{error}\n{self.log()[-4000:]}") from None
 
     def reload(self, config, timeout=120.0):
-        new = self.config_path.with_suffix(".new")  # A reader never sees half of the file.
+        # A reader never sees half of the file, nor a mix of what two threads write.
+        new = self.config_path.with_suffix(f".new{threading.get_ident()}")
         new.write_text(config)
         os.replace(new, self.config_path)
         return http(self.url("/-/reload"), timeout=timeout, method="POST")
