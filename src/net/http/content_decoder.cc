@@ -176,7 +176,7 @@ Result<> BodySink::make_room(std::string& target, size_t size) {
     // The resident memory includes all other bodies that are arriving, but not the copies that
     // this one and another make when they grow.
     if (resident_bytes() + 2 * next > resident_bytes_max_)
-      return fail("not enough memory for the response", ErrorKind::full);
+      return std::unexpected(Error::postponed("not enough memory for the response"));
     unchecked_size_max_ = next + large_body / 4;
   }
   if (target.capacity() - target.size() >= size) return {};

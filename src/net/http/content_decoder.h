@@ -21,7 +21,7 @@ class BodySink {
   BodySink(std::function<Result<>(std::string_view)> receive, size_t size_max)
       : receive_(std::move(receive)), size_max_(limit(size_max)) {}
 
-  // Lets a large body fail with the kind `full` before it takes the program beyond this limit.
+  // Lets a large body fail with Error::postponed() before it takes the program beyond this limit.
   void keep_within(uint64_t memory_limit);
 
   Result<> write(std::string_view piece);

@@ -1,5 +1,4 @@
 // Fetches the page of a target, within the memory that is free.
-#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "components/prometheus/scrape/protocols.h"
 #include "components/prometheus/scrape/target_loop.h"
@@ -43,7 +42,8 @@ Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, 
   request.timeout = now->target.timeout;
   request.into = body;
   // A body of exactly the limit is too large already.
-  request.body_size_max = settings.body_size_limit > 1 ? settings.body_size_limit - 1 : 0;
+  if (settings.body_size_limit > 0)
+    request.body_size_max = std::max<size_t>(settings.body_size_limit - 1, 1);
   const size_t room = room_for(*body, known_body_bytes_, environment_.memory);
   const size_t allowed = request.body_size_max > 0 ? request.body_size_max : body_size_max;
   if (room < allowed) request.body_size_max = room;
@@ -54,9 +54,7 @@ Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, 
   span.set_status(response ? SpanStatus::unset : SpanStatus::error);
   span.end();
   if (!response) {
-    // Other responses may have taken the room meanwhile.
-    const uint64_t limit = program_memory_limit();
-    const bool is_short = room < allowed || (limit > 0 && resident_bytes() + allowed > limit);
+    const bool is_short = room < allowed || response.error().is_postponed();
     std::string().swap(*body);  // Half of it is of no use, and may be large.
     if (response.error().kind() == ErrorKind::full && is_short) {
       fetched.lacks_memory = true;

@@ -24,7 +24,8 @@ uint64_t hash_of_point(const Series& series, const SeriesStore& store) {
   return stable_hash(labels);
 }
 
-// The last sample that describes the resource, and each scope, of each target.
+// The last sample that describes the resource, and each scope, of each target. The staleness marker
+// of a former description doesn't replace one.
 using Origins = std::map<TargetKey, std::map<ScopeKey, Sample>>;
 
 TargetKey target_of(const Series& series, const SeriesStore& store) {
@@ -111,10 +112,12 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
   Origins origins;
   for (const Sample& each : batch.samples) {
     const std::string_view name = name_of(each.series);
-    if (scope_info == ScopeInfo::is_metric ? name == "target_info" : describes_origin(name))
-      origins[target_of(*each.series, store)][describes(*each.series, store)] = each;
-    else
+    if (scope_info == ScopeInfo::is_metric ? name == "target_info" : describes_origin(name)) {
+      Sample& origin = origins[target_of(*each.series, store)][describes(*each.series, store)];
+      if (origin.series == nullptr || !is_stale_marker(each.value)) origin = each;
+    } else {
       piece_of(each.series).samples.push_back(each);
+    }
   }
   for (const auto& each : batch.histograms) piece_of(each.series).histograms.push_back(each);
   std::erase_if(pieces, [](const BatchPiece& piece) {

@@ -311,10 +311,12 @@ Result<> Families::add(const MetricBatch& batch) {
     if ((is_scope_info || place.name == "target_info") &&
         label_bytes(place.labels) > origin_bytes_max) {
       ++dropped_;
-    } else if (place.name == "target_info") {
-      place.target->attributes = std::move(place.labels);
-    } else if (is_scope_info) {
-      place.target->scope_details[place.scope] = std::move(place.labels);
+    } else if (is_scope_info || place.name == "target_info") {
+      auto& description =
+          is_scope_info ? place.target->scope_details[place.scope] : place.target->attributes;
+      // When a description changes, the same scrape has a staleness marker for the former one.
+      if (description.empty() || !is_stale_marker(sample.value))
+        description = std::move(place.labels);
     } else {
       add_sample(sample, place);
     }

@@ -204,6 +204,23 @@ TEST_CASE(
   CHECK_FALSE(text.contains("target_info"));
 }
 
+TEST_CASE("a description that has ended doesn't replace its successor") {
+  Fixture f;
+  f.add("target_info", 1, {{"version", "present"}});
+  f.add("otel_scope_info", 1, {{"otel_scope_name", "lib"}, {"build", "present"}});
+  f.add("m", 1, {{"otel_scope_name", "lib"}});
+  f.add("target_info", stale_marker(), {{"version", "former"}});
+  f.add("otel_scope_info", stale_marker(), {{"otel_scope_name", "lib"}, {"build", "former"}});
+  const auto pieces = receiver_prometheus::divide({.samples = f.samples}, f.store,
+                                                  {.samples = 50, .whole_metric_max = 50},
+                                                  receiver_prometheus::ScopeInfo::describes_scope);
+  REQUIRE(pieces.size() == 1);
+  CHECK(std::ranges::count(pieces[0].samples, 1.0, &Sample::value) == 3);
+  const std::string text = f.sent();
+  CHECK(text.contains("present"));
+  CHECK_FALSE(text.contains("former"));
+}
+
 TEST_CASE("otelcol.receiver.prometheus describes the target that was scraped") {
   Fixture f;
   const LabelSet discovered({{"__meta_kubernetes_namespace", "shop"},
