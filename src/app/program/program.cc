@@ -46,6 +46,7 @@ Program::Program(const RunOptions& options, std::string config_path, Console& co
   services_.add<ComponentHttp>(http_);
   services_.add<Cluster>(cluster_);
   if (options_.cluster.enabled) services_.add<ClusterCalls>(cluster_.calls());
+  if (options_.cluster.enabled) services_.add<ClusterPoll>(cluster_.calls());
   if (options_.cluster.enabled) services_.add<StateCopies>(state_copies_);
   cluster_.register_metrics(metrics_.registry());
   http_.register_metrics(metrics_.registry());

@@ -17,6 +17,8 @@ constexpr std::string_view calls_folder = "component/";
 constexpr std::string_view unnamed_header = "alloy-cluster-unnamed";
 constexpr Duration call_connect_timeout = 2s;
 constexpr Duration call_answer_timeout = 10s;
+constexpr Duration reply_timeout = 2s;
+constexpr size_t reply_bytes_max = 64;
 // Between two pieces of what others send.
 constexpr Duration call_read_timeout = 5s;
 // Other nodes may have so many calls and bytes under way at a time.
@@ -31,6 +33,18 @@ HttpClusterCalls::HttpClusterCalls(AnyExecutor strand, Options options)
       budget_(inbound_calls_max, inbound_call_bytes_max) {}
 
 Cluster::Subscription HttpClusterCalls::serve(std::string id, Take take) {
+  return add_taker(std::move(id),
+                   [take = std::move(take)](std::string_view message) -> Result<std::string> {
+                     TRY(take(message));
+                     return std::string();
+                   });
+}
+
+Cluster::Subscription HttpClusterCalls::reply(std::string id, Reply reply) {
+  return add_taker(std::move(id), [reply = std::move(reply)](std::string_view) { return reply(); });
+}
+
+Cluster::Subscription HttpClusterCalls::add_taker(std::string id, Answer take) {
   const auto taker = std::make_shared<Taker>();
   taker->take = std::move(take);
   {
@@ -81,19 +95,59 @@ Task<Result<bool>> HttpClusterCalls::offer(cluster::Address to, std::string id,
   co_return status == 200;
 }
 
+Task<ClusterPoll::Replies> HttpClusterCalls::ask_all(std::string id) {
+  Replies replies;
+  TaskGroup asking(strand_, TaskGroup::Strands::shared);
+  for (const cluster::Peer& peer : options_.all_peers())
+    if (!peer.is_self) asking.spawn(ask(peer.address, id, &replies[peer.name]));
+  co_await asking.join();
+  co_return replies;
+}
+
+Task<> HttpClusterCalls::ask(cluster::Address to, std::string id, Result<std::string>* reply) {
+  *reply = co_await fetch_reply(std::move(to), std::move(id));
+}
+
+Task<Result<std::string>> HttpClusterCalls::fetch_reply(cluster::Address to, std::string id) {
+  const Gate::Pass pass = gate_.enter();
+  if (!pass) co_return fail("the program ends", ErrorKind::stopped);
+  const auto call = co_await begin_call(std::move(to), std::move(id), "");
+  // A refused connection has the kind not_found, but doesn't show that the node lacks the id.
+  if (!call) co_return fail(call.error().message());
+  CO_TRY(const int status, co_await (*call)->status(reply_timeout));
+  if (status != 200) {
+    co_return fail(fmt::format("unexpected status code {}", status),
+                   status == 404 ? ErrorKind::not_found : ErrorKind::failed);
+  }
+  std::string reply;
+  while (reply.size() <= reply_bytes_max) {
+    CO_TRY(const std::string piece, co_await (*call)->read(reply_timeout));
+    if (piece.empty()) co_return reply;
+    reply += piece;
+  }
+  co_return fail("the reply is too long");
+}
+
 // Returns the status of the answer.
 Task<Result<int>> HttpClusterCalls::post_to(cluster::Address to, std::string id,
                                             std::string message) {
   const Gate::Pass pass = gate_.enter();
   if (!pass) co_return fail("the program ends", ErrorKind::stopped);
+  CO_TRY(const auto call, co_await begin_call(std::move(to), std::move(id), std::move(message)));
+  co_return co_await call->status(call_answer_timeout);
+}
+
+Task<Result<std::unique_ptr<net::Http2Call>>> HttpClusterCalls::begin_call(cluster::Address to,
+                                                                           std::string id,
+                                                                           std::string message) {
   CO_TRY(const auto connection, co_await connected(std::move(to)));
-  const auto call =
+  auto call =
       connection->call("POST", fmt::format("{}{}{}", cluster::transport_path, calls_folder, id),
                        {{"content-type", std::string(cluster::transport_content_type)},
                         {std::string(unnamed_header), options_.cluster_name.empty() ? "1" : "0"}});
   call->write(cluster::label_header(options_.cluster_name) + message);
   call->finish();
-  co_return co_await call->status(call_answer_timeout);
+  co_return call;
 }
 
 Task<Result<std::shared_ptr<net::Http2Peer>>> HttpClusterCalls::connected(cluster::Address to) {
@@ -169,8 +223,9 @@ net::ServerResponse HttpClusterCalls::hand_over(std::string_view id,
   if (taker) {
     const ReadLock inside(taker->inside);
     if (!taker->is_gone) {
-      const auto taken = taker->take(message);
-      return taken ? net::ServerResponse{} : net::text_response(503, taken.error().message());
+      auto taken = taker->take(message);
+      if (!taken) return net::text_response(503, taken.error().message());
+      return {.body = *std::move(taken)};
     }
   }
   return net::text_response(404, "no such component");

@@ -13,20 +13,24 @@
 #include "base/mutex.h"
 #include "cluster/gossip/http_transport.h"
 #include "services/cluster/cluster_calls.h"
+#include "services/cluster/cluster_poll.h"
 
 namespace alloy {
 
-class HttpClusterCalls final : public ClusterCalls {
+class HttpClusterCalls final : public ClusterCalls, public ClusterPoll {
  public:
   struct Options {
     std::string cluster_name;
-    std::shared_ptr<const net::TlsPeerContext> tls;     // Null: none.
-    std::function<std::vector<cluster::Peer>()> peers;  // From any thread.
+    std::shared_ptr<const net::TlsPeerContext> tls;         // Null: none.
+    std::function<std::vector<cluster::Peer>()> peers;      // From any thread.
+    std::function<std::vector<cluster::Peer>()> all_peers;  // The same, with viewers.
   };
   HttpClusterCalls(AnyExecutor strand, Options options);
 
   Cluster::Subscription serve(std::string id, Take take) override;
   Task<Result<>> send(std::string node, std::string id, std::string message) override;
+  Cluster::Subscription reply(std::string id, Reply reply) override;
+  Task<Replies> ask_all(std::string id) override;
   // Sends to a node in any role. False: it has nobody of that id, or doesn't know such calls.
   Task<Result<bool>> offer(cluster::Address to, std::string id, std::string message);
   // Breaks off what is on its way. When nobody sends any more.
@@ -36,8 +40,9 @@ class HttpClusterCalls final : public ClusterCalls {
   Task<net::ServerResponse> handle(net::ServerRequest request);
 
  private:
+  using Answer = std::function<Result<std::string>(std::string_view message)>;
   struct Taker {
-    Take take;
+    Answer take;
     SharedMutex inside;  // Held for reading by whoever is in take().
     bool is_gone GUARDED_BY(inside) = false;
   };
@@ -46,6 +51,11 @@ class HttpClusterCalls final : public ClusterCalls {
     std::map<std::string, std::shared_ptr<Taker>, std::less<>> by_id GUARDED_BY(mutex);
   };
 
+  Cluster::Subscription add_taker(std::string id, Answer take);
+  Task<> ask(cluster::Address to, std::string id, Result<std::string>* reply);
+  Task<Result<std::string>> fetch_reply(cluster::Address to, std::string id);
+  Task<Result<std::unique_ptr<net::Http2Call>>> begin_call(cluster::Address to, std::string id,
+                                                           std::string message);
   Task<Result<>> post(std::string node, std::string id, std::string message);
   Task<Result<int>> post_to(cluster::Address to, std::string id, std::string message);
   Task<Result<std::shared_ptr<net::Http2Peer>>> connected(cluster::Address to);

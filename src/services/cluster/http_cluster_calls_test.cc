@@ -15,7 +15,8 @@ class CallingNode {
       : executor_(executor),
         calls_(executor.strand(), {.cluster_name = std::move(cluster_name),
                                    .tls = nullptr,
-                                   .peers = [this] { return peers_; }}),
+                                   .peers = [this] { return peers_; },
+                                   .all_peers = [this] { return peers_; }}),
         server_(*net::HttpServer::create(
             executor.any(), {},
             [this](net::ServerRequest request) { return calls_.handle(std::move(request)); })),
@@ -36,12 +37,20 @@ class CallingNode {
     executor_.run(send(this, std::move(node), std::move(id), std::move(message), &sent));
     return sent;
   }
+  ClusterPoll::Replies ask_all(std::string id) {
+    ClusterPoll::Replies replies;
+    executor_.run(ask_all(this, std::move(id), &replies));
+    return replies;
+  }
   HttpClusterCalls& calls() { return calls_; }
 
  private:
   static Task<> send(CallingNode* self, std::string node, std::string id, std::string message,
                      Result<>* sent) {
     *sent = co_await self->calls_.send(std::move(node), std::move(id), std::move(message));
+  }
+  static Task<> ask_all(CallingNode* self, std::string id, ClusterPoll::Replies* replies) {
+    *replies = co_await self->calls_.ask_all(std::move(id));
   }
 
   Executor& executor_;
@@ -76,6 +85,18 @@ TEST_CASE("a component reaches the one of its id on another node, as long as it 
   CHECK(late.error().kind() == ErrorKind::not_found);
   // A node that is missing may still run the component, on the other side of a split.
   CHECK(here.send("nobody", "x", "").error().kind() == ErrorKind::stopped);
+}
+
+TEST_CASE("a poll gets the short replies of other nodes") {
+  Executor executor(2);
+  CallingNode here(executor, "");
+  CallingNode there(executor, "");
+  here.meet(there);
+  const auto brief = there.calls().reply("brief", [] { return "12"; });
+  const auto wordy = there.calls().reply("wordy", [] { return std::string(1000, 'x'); });
+  CHECK(here.ask_all("brief").at("other").value_or("") == "12");
+  CHECK(here.ask_all("wordy").at("other").error().kind() == ErrorKind::failed);
+  CHECK(here.ask_all("absent").at("other").error().kind() == ErrorKind::not_found);
 }
 
 TEST_CASE("a message may begin with any byte, whether or not the cluster has a name") {

@@ -12,6 +12,7 @@
 #include "components/prometheus/remote_write/queue_metrics.h"
 #include "components/prometheus/remote_write/writer_input.h"
 #include "components/prometheus/shared/live_metrics.h"
+#include "components/shared/outgoing/cluster/backlog_order.h"
 #include "components/shared/outgoing/endpoint_set.h"
 #include "components/shared/outgoing/sending_threads.h"
 #include "components/shared/shown_url.h"
@@ -24,6 +25,7 @@ namespace {
 
 struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, MetricBatch, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
+  std::shared_ptr<outgoing::BacklogOrder> order;  // It is null without clustering.
 };
 
 class RemoteWrite final : public ComponentWith<Arguments, Exports>,
@@ -51,6 +53,7 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   }
 
   Task<> sweep_series(StopToken stop);
+  Task<> order_backlogs(StopToken stop);
   Result<std::vector<EndpointPlan>> plan(const Arguments& arguments) const;
 
   SeriesStore& series_;
@@ -60,6 +63,7 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   std::map<std::pair<std::string, std::string>, std::shared_ptr<EndpointMetrics>> metrics_;
   outgoing::EndpointSet<Endpoint> endpoint_set_;
   WalArguments wal_;
+  Event updated_;
 };
 
 // The page Cost must know the types that an aggregation in front of this writer would get.
@@ -106,8 +110,22 @@ RemoteWrite::RemoteWrite(Options options)
 Task<> RemoteWrite::run(StopToken stop) {
   TaskGroup tasks(options().strand, TaskGroup::Strands::shared);
   tasks.spawn(sweep_series(stop));
+  tasks.spawn(order_backlogs(stop));
   co_await endpoint_set_.run(stop);
   co_await tasks.join();
+}
+
+Task<> RemoteWrite::order_backlogs(StopToken stop) {
+  while (!stop.stop_requested()) {
+    StopSource until_update;
+    TaskGroup orders(sending_.any());
+    for (const auto& endpoint : endpoint_set_.endpoints())
+      if (endpoint->order)
+        orders.spawn(outgoing::BacklogOrder::run(endpoint->order, until_update.get_token()));
+    co_await updated_.wait(stop);
+    until_update.request_stop();
+    co_await orders.join();
+  }
 }
 
 // Forgets old series as often as Grafana Alloy truncates its log, and by the same age, because
@@ -129,6 +147,7 @@ Result<> RemoteWrite::update(Arguments arguments) {
   const bool is_first = endpoint_set_.store() == nullptr;
   const SteadyTime begin = clock().steady();
   TRY(endpoint_set_.update(std::move(plans)));
+  updated_.notify();
   if (is_first)
     add_queue_metrics(options().metrics, endpoint_set_.store(), writer_input_,
                       clock().steady() - begin);
@@ -167,6 +186,17 @@ void RemoteWrite::observe(Endpoint& endpoint) {
   known->view().set(endpoint.outbox, endpoint_set_.store(), endpoint.key, endpoint.plan.queue);
   endpoint.plan.destination->observer = std::make_shared<EndpointObserver>(
       endpoint.metrics, endpoint.plan, clock(), logger_of(endpoint.plan));
+  auto* const poll = options().services.find<ClusterPoll>();
+  std::string id =
+      fmt::format("{}/backlog/{:x}", options().global_id(), queue::checksum(name + " " + url));
+  if (poll == nullptr || (endpoint.order && endpoint.order->id() == id)) return;
+  endpoint.order = std::make_shared<outgoing::BacklogOrder>(
+      outgoing::BacklogOrder::Options{.cluster = options().services.get<Cluster>(),
+                                      .poll = *poll,
+                                      .clock = clock(),
+                                      .logger = logger_of(endpoint.plan),
+                                      .id = std::move(id)},
+      endpoint.sender);
 }
 
 Logger RemoteWrite::logger_of(const EndpointPlan& plan) const {

@@ -48,6 +48,11 @@ void EndpointHealth::note(const Answer& answer, const Transport& transport) {
               {{"url", transport.shown_url}, {"err", answer.error}});
 }
 
+void EndpointHealth::note_cause(std::string_view cause) {
+  const MutexLock lock(mutex_);
+  cause_ = cause;
+}
+
 void EndpointHealth::look(std::optional<uint64_t> waiting, const Transport& transport) {
   const SteadyTime now = clock_.steady();
   MutexLock lock(mutex_);

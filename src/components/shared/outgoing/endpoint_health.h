@@ -25,6 +25,8 @@ class EndpointHealth {
 
   // Takes the result of an attempt; `try_again` means that there will be another.
   void note(const Answer& answer, const Transport& transport);
+  // Says why data waits although no attempt has failed.
+  void note_cause(std::string_view cause);
   // The sender calls this periodically with the number of waiting items, or with nothing if no
   // request waits.
   void look(std::optional<uint64_t> waiting, const Transport& transport);

@@ -75,6 +75,10 @@ Schedule::Line& Schedule::line_of(const Request& request) {
   return request.source ? lines_[request.tenant] : unqueued_;
 }
 
+bool Schedule::have_others_delivered(const Line& line) const {
+  return deliveries_ - line.deliveries > line.all_deliveries_at_failure;
+}
+
 bool Schedule::wants_more(size_t at_once) const {
   size_t waiting = 0;
   size_t parked = 0;
@@ -89,8 +93,7 @@ bool Schedule::wants_more(size_t at_once) const {
       continue;
     }
     parked += line.parked.size();
-    are_others_fine &=
-        line.is_about_tenant || deliveries_ - line.deliveries > line.all_deliveries_at_failure;
+    are_others_fine &= line.is_about_tenant || have_others_delivered(line);
   }
   return waiting < look_ahead(at_once) && down <= tenants_down_max &&
          parked < (are_others_fine ? parked_max : parked_in_outage_max);
@@ -103,6 +106,7 @@ void Schedule::add(RequestPointer request) {
   request->counts = request->record.header.info.total();
   line.counts = line.counts + request->counts;
   if (!request->source) return void(line.ready.emplace(request->number, request));
+  line.appended_ms.emplace(request->number, request->record.header.appended_at);
   if (line.is_down() || line.spacing > 0s) request->unload();
   line.parked.push_back(std::move(request));
 }
@@ -306,6 +310,7 @@ void Schedule::finish(Request& request) {
   Line& line = line_of(request);
   if (request.is_probe_) line.is_probing = false;
   line.counts = line.counts - request.counts;
+  line.appended_ms.erase(request.number);
   if (--line.size == 0 && request.source) lines_.erase(request.tenant);
 }
 
@@ -334,6 +339,17 @@ bool Schedule::has_given_up(SteadyTime now) const {
 bool Schedule::is_down(const std::string& tenant) const {
   const auto line = lines_.find(tenant);
   return line != lines_.end() && line->second.is_down();
+}
+
+std::optional<int64_t> Schedule::oldest_appended_ms() const {
+  std::optional<int64_t> oldest_ms;
+  for (const auto& [tenant, line] : lines_) {
+    const bool fails_alone =
+        (line.is_about_tenant && !tenant.empty()) || have_others_delivered(line);
+    if (line.appended_ms.empty() || (line.is_down() && fails_alone)) continue;
+    oldest_ms = std::min(oldest_ms.value_or(INT64_MAX), line.appended_ms.begin()->second);
+  }
+  return oldest_ms;
 }
 
 queue::ReaderStats Schedule::held_up_beside(const std::string& tenant) const {

@@ -64,6 +64,10 @@ class Schedule {
   // Returns the backlog of the tenants that are down or rate-limited, or zero if `tenant` is one.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
+  // Returns when the oldest request was appended to its log. A tenant that is down by itself
+  // doesn't count.
+  std::optional<int64_t> oldest_appended_ms() const;
+  uint64_t deliveries() const { return deliveries_; }
   // Returns the waiting requests that are in no log.
   std::vector<RequestPointer> unqueued() const;
 
@@ -72,6 +76,7 @@ class Schedule {
   struct Line {
     size_t size = 0;            // The number of the tenant's requests, including those in flight.
     queue::Counts counts = {};  // The number of items in the tenant's requests.
+    std::map<uint64_t, int64_t> appended_ms;  // The key is Request::number.
     std::deque<RequestPointer> parked;
     RequestOrder order;
     Requests ready;   // These requests may be sent and haven't been tried yet.
@@ -93,6 +98,7 @@ class Schedule {
   };
 
   Line& line_of(const Request& request);
+  bool have_others_delivered(const Line& line) const;
   Next next_of(const Line& line, SteadyTime now) const;
   static Next earliest_failed(const Line& line, const Request* except = nullptr);
   Duration slow_down(Line& line, const Request& request, const Answer& answer,

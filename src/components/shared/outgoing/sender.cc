@@ -61,6 +61,40 @@ void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) 
 
 void Sender::hold() { is_held_ = true; }
 
+void Sender::set_horizon(int64_t appended_ms) {
+  const MutexLock lock(mutex_);
+  horizon_ms_ = appended_ms;
+  changed_->notify();
+}
+
+std::optional<int64_t> Sender::oldest_appended_ms() const {
+  const uint64_t open = records_pending();
+  const MutexLock lock(mutex_);
+  if (const auto oldest_ms = schedule_.oldest_appended_ms()) return oldest_ms;
+  return open > in_schedule_ ? std::optional(last_read_ms_) : std::nullopt;
+}
+
+uint64_t Sender::deliveries() const {
+  const MutexLock lock(mutex_);
+  return schedule_.deliveries();
+}
+
+// The request names no tenant, so an answer that may be about that shows a working endpoint too.
+Task<bool> Sender::probe(StopToken stop) const {
+  const auto way = transport();
+  queue::Record nothing;
+  std::shared_ptr<void> progress;
+  try {
+    const Answer answer = co_await way->send(
+        {.record = &nothing, .clock = &options_.clock, .progress = &progress, .is_empty = true},
+        std::move(stop));
+    co_return answer.verdict != Answer::Verdict::try_again || answer.is_about_tenant ||
+        answer.is_internal_error;
+  } catch (const std::bad_alloc&) {
+    co_return false;
+  }
+}
+
 void Sender::set_key(std::string key) {
   const MutexLock lock(mutex_);
   key_ = std::move(key);
@@ -177,7 +211,9 @@ SteadyTime Sender::start_ready(const StopToken& stop) {
       if (is_held_ || under_way_ >= concurrency_.limit()) return next.due;
       const SteadyTime due = next.due;
       next = schedule_.next_queued(now);
-      if (!next.request) return std::min(due, next.due);
+      is_at_horizon_ = next.request && next.request->record.header.appended_at > horizon_ms_ &&
+                       attempts_until_ == SteadyTime::max();
+      if (!next.request || is_at_horizon_) return next.request ? due : std::min(due, next.due);
       if (room = find_room(*next.request); !room) return due;
     }
     schedule_.begin(*next.request, now);
@@ -211,6 +247,7 @@ SteadyTime Sender::look_after_health() {
   if (next_look_ && now < *next_look_) return *next_look_;
   const queue::ReaderStats open = stats();
   const bool is_waiting = open.records_pending > 0;
+  if (is_at_horizon_) health_.note_cause("older data of another node has to go first");
   if (next_look_)
     health_.look(is_waiting ? std::optional(open.pending[0]) : std::nullopt, *transport());
   next_look_.reset();
@@ -273,8 +310,9 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   MutexLock lock(mutex_);
   ++source->requests;
   ++in_schedule_;
+  last_read_ms_ = request->record.header.appended_at;
   schedule_.add(request);
-  const bool is_parked = !request->is_loaded;
+  const bool is_parked = !request->is_loaded || last_read_ms_ > horizon_ms_;
   lock.unlock();
   if (is_parked) source->log->write_borrowed();  // The source needn't wait out the outage.
   return true;
@@ -399,6 +437,7 @@ void Sender::end_run() {
   const Schedule left = std::exchange(schedule_, {});
   unqueued_stats_ = {};
   in_schedule_ = 0;
+  is_at_horizon_ = false;
   attempts_until_ = SteadyTime::max();
   lock.unlock();
   for (const RequestPointer& request : left.unqueued()) abandon_unqueued(*request);

@@ -1,0 +1,73 @@
+// Lets the backlogs of a cluster's nodes reach a backend in the order in which they arose.
+//
+// When work moves during an outage, the older samples of a series wait on one node and the newer
+// ones on another. Backends refuse the older ones if they come second. So what a sender has queued
+// since a change of the cluster waits while another node has something older from before or around
+// that change. The oldest request of the cluster never waits.
+#pragma once
+
+#include <atomic>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "components/shared/outgoing/sender.h"
+#include "services/cluster/cluster_poll.h"
+
+namespace alloy::outgoing {
+
+class BacklogOrder {
+ public:
+  struct Options {
+    Cluster& cluster;
+    ClusterPoll& poll;
+    Clock& clock;
+    Logger logger;
+    std::string id;  // It is the same for the senders of one endpoint on all nodes.
+  };
+  // A node whose backlog stands still for this long, while the endpoint works here, is passed.
+  static constexpr Duration patience = 1min;
+
+  // The sender's queued requests wait from now on, until run() has asked the other nodes.
+  BacklogOrder(Options options, std::shared_ptr<Sender> sender);
+  const std::string& id() const { return options_.id; }
+
+  // It may be called again once it has returned. The other nodes get answers until the object ends.
+  static Task<> run(std::shared_ptr<BacklogOrder> self, StopToken stop);
+
+ private:
+  // The time in which work may have moved.
+  struct Change {
+    int64_t from_ms = 0;
+    int64_t until_ms = 0;
+  };
+  struct PeerBacklog {
+    int64_t oldest_ms = 0;
+    uint64_t deliveries = 0;
+    SteadyTime unchanged_since;
+  };
+
+  void note_change();
+  Task<> ask_peers(std::optional<int64_t> own_oldest_ms);
+  Task<> excuse_peers_in_outage(StopToken stop);
+  std::optional<int64_t> oldest_of_peers();
+  // Returns the time until which requests may be sent, or nothing if no change matters any more.
+  std::optional<int64_t> find_horizon(std::optional<int64_t> own_oldest_ms);
+
+  const Options options_;
+  const std::shared_ptr<Sender> sender_;
+  Event changed_;
+  std::atomic<bool> must_ask_ = true;
+  Mutex mutex_;
+  std::deque<Change> changes_ GUARDED_BY(mutex_);
+  // Only run() uses the following members.
+  std::map<std::string, PeerBacklog> peers_;
+  bool has_warned_ = false;
+  SteadyTime next_probe_ = SteadyTime::min();
+  Cluster::Subscription replying_;
+  Cluster::Subscription following_;
+};
+
+}  // namespace alloy::outgoing

@@ -1,0 +1,28 @@
+// Lets a component ask all other nodes of a cluster for a short text. Find it with
+// options().services.find<ClusterPoll>(); it is null without clustering.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/task.h"
+#include "services/cluster/cluster.h"
+
+namespace alloy {
+
+class ClusterPoll {
+ public:
+  // It is called from any thread, several at a time.
+  using Reply = std::function<std::string()>;
+  // The key is the name of the node. The kind not_found says that it has nobody of that id.
+  using Replies = std::map<std::string, Result<std::string>>;
+
+  virtual ~ClusterPoll() = default;
+  // Answers for this id, for as long as the subscription lives.
+  [[nodiscard]] virtual Cluster::Subscription reply(std::string id, Reply reply) = 0;
+  // Also asks members that don't take part. It returns within a few seconds.
+  virtual Task<Replies> ask_all(std::string id) = 0;
+};
+
+}  // namespace alloy
