@@ -12,11 +12,13 @@
 namespace alloy::runtime {
 namespace {
 
-// Values that take more than the whole memory limit would leave no room for data.
+// The program itself takes a part of the memory limit, which values can't have.
 EvaluationLimits limits_of_load() {
   constexpr uint64_t bytes_min = 64 << 20;
+  constexpr uint64_t program_bytes = 16 << 20;
   EvaluationLimits limits;
-  limits.bytes = std::max(bytes_of_share({.bytes_max = limits.bytes}), bytes_min);
+  const uint64_t share = bytes_of_share({.bytes_max = limits.bytes + program_bytes});
+  limits.bytes = std::max(share, bytes_min + program_bytes) - program_bytes;
   return limits;
 }
 

@@ -63,7 +63,8 @@ bool ObjectBuilder::add_all(const Object& object) {
 ChargedValue ObjectBuilder::finish() {
   const uint64_t comparisons = members_.size() * std::bit_width(members_.size());
   budget_.take_steps(comparisons / 8);
-  const ChargedValue object = ChargedValue::make(budget_, value_overhead_bytes, [&] {
+  // An object and its count of references are two allocations, besides that of the members.
+  const ChargedValue object = ChargedValue::make(budget_, 2 * value_overhead_bytes, [&] {
     return Value::object(Object::sorted(std::move(members_)));
   });
   require_size(budget_, object.value());

@@ -152,7 +152,7 @@ class RepeatedTexts(Story):
         wide = 'string.format("%99999d", 1)'
         for call in ('string.format("%999999v", range(100000))', f'regex.replace({wide}, "", {wide})',
                      '[for i in range(500) : string.format("%999999d", i)]'):
-            self.assertIn("more than 128 MiB of values", self.alloy.reload(f"locals {{ a = {call} }}")[1])
+            self.assertIn("more than 112 MiB of values", self.alloy.reload(f"locals {{ a = {call} }}")[1])
         self.assert_peak_below(LIMIT * 3 // 2)
 
     def server(self, answer_for):

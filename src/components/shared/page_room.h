@@ -45,9 +45,13 @@ class PageRoom {
   // What is kept for a series can be several times its lines, as for a summary. So a large page
   // also stops growing when the program has little memory left, whoever has taken it. Series stay,
   // so they must stop well before the level at which reading pauses: it would never resume.
+  // They must also leave room to serve the page and to scrape it, or all of them would be lost.
   bool is_memory_short() const {
-    return memory_ != nullptr && usual_bytes_ + long_bytes_ > memory_->limit() / 20 &&
-           memory_->is_at_least(MemoryLevel::tight);
+    constexpr size_t copies_in_a_scrape = 5;
+    const size_t bytes = usual_bytes_ + long_bytes_;
+    return memory_ != nullptr && bytes > memory_->limit() / 20 &&
+           (memory_->is_at_least(MemoryLevel::tight) ||
+            memory_->room() / copies_in_a_scrape < bytes);
   }
 
   MemoryBudget* memory_;

@@ -1,6 +1,7 @@
 #include "values/stdlib/combine_maps.h"
 
 #include <algorithm>
+#include <deque>
 #include <unordered_map>
 #include <vector>
 
@@ -39,7 +40,7 @@ class CombinedArray final : public MeasuredArray {
   };
   bool add(Element element, ValueSize size, EvaluationBudget& budget);
 
-  std::vector<Element> elements_;
+  std::deque<Element> elements_;  // A vector would take thrice their size while it grows.
   ValueSize size_{.bytes = value_overhead_bytes, .depth = 1};
 };
 

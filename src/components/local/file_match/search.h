@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 #include "components/shared/file_tail/rotation/file_table.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "signals/targets.h"

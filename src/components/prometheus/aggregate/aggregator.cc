@@ -112,33 +112,6 @@ Result<> Aggregator::take(const MetricBatch& batch) {
   return rest.empty() ? Result<>() : pass_on(rest);
 }
 
-// Room is decided once per batch, so that a histogram never gets only some of its buckets in.
-void Aggregator::begin_batch() {
-  now_ms_ = to_unix_milliseconds(clock_.wall());
-  has_room_ = room() > 0;
-}
-
-size_t Aggregator::room() {
-  if (memory_ != nullptr && (memory_->is_at_least(MemoryLevel::high) || !can_close())) return 0;
-  return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
-}
-
-// The last histograms that find room may exceed the limit, so that they stay whole.
-bool Aggregator::admits_input(uint64_t gathering_id) {
-  constexpr size_t surplus_inputs_max = 100'000;
-  // Ended series give up their places. A larger table is searched for them less often.
-  const auto sweep_interval_ms = static_cast<int64_t>(table_.inputs_count() / 5000);
-  if (!has_room_ && has_ended_inputs_ && table_.inputs_count() >= inputs_max_ &&
-      std::abs(now_ms_ - swept_ms_) > sweep_interval_ms) {
-    has_ended_inputs_ = false;
-    swept_ms_ = now_ms_;
-    table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000), Table::Room::lacking);
-    has_room_ = room() > 0;
-  }
-  return (has_room_ || table_.gathering().knows(gathering_id)) &&
-         table_.inputs_count() < inputs_max_ + surplus_inputs_max;
-}
-
 void Aggregator::sort_out_descriptions(const MetricBatch& batch, Passed& passed) {
   for (const SeriesMetadata& item : batch.metadata) {
     const Place place = find(*item.series);
@@ -326,7 +299,8 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   const uint64_t gathering_id = current_batch_facts().may_be_partial && is_histogram_part(labels_)
                                     ? 2 * histogram_hash(labels_) + histogram_hash(result_.labels())
                                     : 0;
-  if (input == IdTable::none && !admits_input(gathering_id)) return place;
+  if (!admits_outputs(*rule) || (input == IdTable::none && !admits_input(gathering_id)))
+    return place;
   const GroupNumber number = input == IdTable::none ? table_.find_or_add_group(result_.labels())
                                                     : table_.input(input).group;
   Group& group = table_.groups()[number];

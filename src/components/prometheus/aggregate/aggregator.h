@@ -251,12 +251,14 @@ class Aggregator final : public outgoing::SamplesRelay {
   // of each result are written into the state, into a writer's record and into its request.
   size_t closing_bytes() const REQUIRES(mutex_) {
     return table_.inputs_count() * closing_bytes_per_input + table_.groups_count() * 640 +
-           table_.label_bytes() * 3;
+           table_.label_bytes() * 3 + table_.output_bytes();
   }
   void note_size() REQUIRES(mutex_);
   bool can_close(size_t freed_bytes = 0) REQUIRES(mutex_) {
     return memory_->room() > closing_bytes() - std::min(closing_bytes(), freed_bytes);
   }
+  void decide_room() REQUIRES(mutex_);
+  bool admits_outputs(const Rule& rule) REQUIRES(mutex_);
   bool admits_input(uint64_t gathering_id = 0) REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
   bool leads_to(const Series& series, InputNumber input) REQUIRES(mutex_);
@@ -358,6 +360,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
+  size_t decided_output_bytes_ GUARDED_BY(mutex_) = 0;  // The table had these at that decision.
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_sources_ GUARDED_BY(mutex_) = false;
   std::string for_others_ GUARDED_BY(mutex_);

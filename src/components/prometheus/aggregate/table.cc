@@ -35,6 +35,12 @@ bool needs_copy(const Group& group, const Progress& copy) {
   return !group.has_state || (group.progress.is_copy && copy.sent_ms >= group.progress.sent_ms);
 }
 
+size_t bytes_of_further_outputs(SeriesStore& store, const Group& group) {
+  constexpr size_t output_bytes = 96;
+  if (group.outputs.size() <= 1) return 0;
+  return (group.outputs.size() - 1) * (output_bytes + 2 * bytes_of_labels(store, *group.result));
+}
+
 }  // namespace
 
 void Table::declare(Group& group, Kind told, int64_t now_ms) {
@@ -210,6 +216,7 @@ void Table::set_rule(Group& group, RulePointer rule) {
 }
 
 void Table::name_outputs(Group& group) {
+  output_bytes_ -= bytes_of_further_outputs(*store_, group);
   std::vector<SeriesRef> former = std::exchange(group.outputs, {});
   group.last_values.assign(group.rule->outputs.size(), std::nan(""));
   LabelBuilder labels;
@@ -219,6 +226,7 @@ void Table::name_outputs(Group& group) {
     if (!node_label_.empty()) labels.set("alloy_node", node_label_);
     group.outputs.push_back(store_->intern(labels.labels()));
   }
+  output_bytes_ += bytes_of_further_outputs(*store_, group);
   if (!group.progress.is_open) return;
   for (SeriesRef& series : former) {
     if (std::ranges::count(group.outputs, series.get(), &SeriesRef::get) == 0)
@@ -399,6 +407,7 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     note_delivered(group, progress.sent_ms, now_s);
     group_ids_.erase(group.hash, number);
     label_bytes_ -= bytes_of_labels(*store_, *group.result);
+    output_bytes_ -= bytes_of_further_outputs(*store_, group);
     group = {};
     free_groups_.push_back(number);
   }

@@ -329,6 +329,8 @@ class Table {
   size_t inputs_count() const { return input_ids_.size(); }
   size_t groups_count() const { return group_ids_.size(); }
   size_t label_bytes() const { return label_bytes_; }  // Those of all results together.
+  // Returns what sending takes for the outputs that results have besides their first one.
+  size_t output_bytes() const { return output_bytes_; }
 
  private:
   // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
@@ -426,6 +428,7 @@ class Table {
   std::vector<GroupNumber> free_groups_;
   IdTable group_ids_;
   size_t label_bytes_ = 0;
+  size_t output_bytes_ = 0;
   std::vector<EndedOutput> ended_;
 };
 

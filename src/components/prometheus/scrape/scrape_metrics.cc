@@ -178,8 +178,8 @@ void ScrapeMetrics::count_sync(double seconds, size_t failed_targets) {
 
 void ScrapeMetrics::count_reload() { numbers_->reloads.add(); }
 void ScrapeMetrics::count_target_limit() { numbers_->target_limit_exceeded.add(); }
-void ScrapeMetrics::count_shed(ShedReason reason) {
-  numbers_->shed[static_cast<size_t>(reason)].add();
+void ScrapeMetrics::count_shed(ShedReason reason, size_t scrapes) {
+  numbers_->shed[static_cast<size_t>(reason)].add(static_cast<double>(scrapes));
 }
 void ScrapeMetrics::count_body_limit() { numbers_->body_limit_exceeded.add(); }
 void ScrapeMetrics::count_moved(size_t targets) {

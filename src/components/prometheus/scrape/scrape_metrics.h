@@ -26,7 +26,7 @@ class ScrapeMetrics {
   void count_moved(size_t targets);
 
   void count_scrape(double seconds, const IngestCounts& counts);
-  void count_shed(ShedReason reason);
+  void count_shed(ShedReason reason, size_t scrapes = 1);
   void count_body_limit();
   // Returns the histogram for the actual intervals of targets with this one.
   Histogram& intervals(Duration configured);

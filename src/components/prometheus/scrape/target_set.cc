@@ -66,10 +66,21 @@ TargetSet::TargetSet(SeriesStore& store, MetricsFanout& receivers, ScrapeMetrics
 
 TargetSet::~TargetSet() = default;
 
+bool TargetSet::has_target(uint64_t key) const {
+  const MutexLock lock(mutex_);
+  return loops_.contains(key);
+}
+
+size_t TargetSet::size() const {
+  const MutexLock lock(mutex_);
+  return loops_.size();
+}
+
+// Targets that the set doesn't have yet are left out unless `room` admits them.
 std::map<uint64_t, ScrapeTarget> TargetSet::resolve(const TargetList& targets,
                                                     std::span<const ClusterTerm> terms,
                                                     const TargetDefaults& defaults,
-                                                    size_t& failed) {
+                                                    TargetRoom* room, size_t& failed) {
   std::map<uint64_t, ScrapeTarget> resolved;
   size_t index = 0;
   size_t long_bytes = 0;
@@ -87,7 +98,8 @@ std::map<uint64_t, ScrapeTarget> TargetSet::resolve(const TargetList& targets,
       }
       scrape_target->set_term(term);
       const uint64_t key = scrape_target->key();
-      resolved.try_emplace(key, *std::move(scrape_target));
+      if (!resolved.contains(key) && (has_target(key) || (room != nullptr && room->admit())))
+        resolved.emplace(key, *std::move(scrape_target));
       continue;
     }
     ++failed;
@@ -108,17 +120,24 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
                        size_t target_limit, const TargetList& moved) {
   const SteadyTime start_time = environment_.clock.steady();
   size_t failed = 0;
-  auto wanted = resolve(targets, terms, defaults, failed);
-  if (target_limit > 0 && wanted.size() > target_limit) {
+  room_.begin(size());
+  auto wanted = resolve(targets, terms, defaults, &room_, failed);
+  const size_t count = wanted.size() + room_.waiting();
+  unfinished_ = nullptr;
+  if (room_.waiting() > 0) {
+    unfinished_ = std::make_unique<Unfinished>(targets, std::vector(terms.begin(), terms.end()),
+                                               defaults, settings, target_limit);
+  }
+  if (target_limit > 0 && count > target_limit) {
     environment_.metrics.count_target_limit();
     auto forced = std::make_shared<LoopSettings>(*settings);
     forced->forced_error = fmt::format("target_limit exceeded (number of targets: {}, limit: {})",
-                                       wanted.size(), target_limit);
+                                       count, target_limit);
     settings = std::move(forced);
   }
-  environment_.metrics.set_targets(wanted.size(), target_limit);
+  environment_.metrics.set_targets(count, target_limit);
   size_t ignored = 0;
-  const auto elsewhere = resolve(moved, {}, defaults, ignored);
+  const auto elsewhere = resolve(moved, {}, defaults, nullptr, ignored);
 
   ChosenSettings chosen(std::move(settings));
 
@@ -170,6 +189,23 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
   environment_.metrics.count_sync(std::chrono::duration<double>(took).count(), failed);
 }
 
+// Returns the time of the next call.
+SteadyTime TargetSet::look_after_waiting() {
+  const SteadyTime now = environment_.clock.steady();
+  if (!unfinished_) return SteadyTime::max();
+  if (now < next_pass_) return next_pass_;
+  if (room_.is_worth_a_pass(size())) {
+    const auto last = std::move(unfinished_);
+    update(last->targets, last->terms, last->defaults, last->settings, last->target_limit, {});
+  } else if (now >= next_count_) {
+    const Duration interval = unfinished_->defaults.interval;
+    next_count_ = now + interval;
+    environment_.metrics.count_shed(ShedReason::memory, room_.waiting());
+    shed_.count(ShedReason::memory, interval, room_.waiting());
+  }
+  return next_pass_ = environment_.clock.steady() + TargetRoom::pass_pause;
+}
+
 void TargetSet::silence_former_targets() {
   bool has_changed = false;
   for (const auto& [place, loop] : ending_) {
@@ -201,8 +237,9 @@ Task<> TargetSet::run(StopToken stop, Look look) {
       const StopToken woken = wake_.listen();
       if (stop.stop_requested()) break;
       take_back();
+      const SteadyTime next_pass = look_after_waiting();
       const SteadyTime look_again = look ? look() : SteadyTime::max();
-      const SteadyTime next = std::min(start_due(), look_again);
+      const SteadyTime next = std::min({start_due(), look_again, next_pass});
       announce_wake(next);
       co_await environment_.clock.sleep_until(next, woken);
     }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/memory/target_room.h"
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/prometheus/scrape/target_loop.h"
@@ -75,7 +76,11 @@ class TargetSet final : private ScrapeSource {
 
   std::map<uint64_t, ScrapeTarget> resolve(const TargetList& targets,
                                            std::span<const ClusterTerm> terms,
-                                           const TargetDefaults& defaults, size_t& failed);
+                                           const TargetDefaults& defaults, TargetRoom* room,
+                                           size_t& failed);
+  bool has_target(uint64_t key) const;
+  size_t size() const;
+  SteadyTime look_after_waiting();
   void schedule(TargetLoop& loop);
   void take_back();
   void announce_wake(SteadyTime when);
@@ -84,6 +89,17 @@ class TargetSet final : private ScrapeSource {
   Task<> complete_handed_over();
   Task<> finish();
 
+  // The last update, while some of its targets wait for memory.
+  struct Unfinished {
+    TargetList targets;
+    std::vector<ClusterTerm> terms;
+    TargetDefaults defaults;
+    std::shared_ptr<const LoopSettings> settings;
+    size_t target_limit = 0;
+  };
+  // This is what a target takes without the series of its page.
+  static constexpr size_t target_bytes = 2500;
+
   WakeSignal wake_;
   ShedScrapes shed_;
   const std::unique_ptr<ScrapeBuffers> own_buffers_;  // Only used without the service.
@@ -91,6 +107,10 @@ class TargetSet final : private ScrapeSource {
   LoopEnvironment environment_;
   TaskGroup tasks_;
   bool is_running_ = false;
+  TargetRoom room_{target_bytes};
+  std::unique_ptr<const Unfinished> unfinished_;
+  SteadyTime next_pass_{};
+  SteadyTime next_count_{};  // When the scrapes of waiting targets count as left out again.
   std::multimap<SteadyTime, TargetLoop*> due_;  // All but those whose turn it is.
   std::map<const TargetLoop*, std::unique_ptr<TargetLoop>> ending_;
 

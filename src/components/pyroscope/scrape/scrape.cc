@@ -2,6 +2,7 @@
 #include <map>
 
 #include "base/formats/url_credentials.h"
+#include "base/memory/target_room.h"
 #include "base/time/time_text.h"
 #include "component/component.h"
 #include "components/pyroscope/scrape/target_loop.h"
@@ -62,6 +63,7 @@ class Scrape final : public ComponentWith<Arguments> {
   Result<std::shared_ptr<net::HttpClient>> make_client(const HttpClientArguments& arguments) const;
   TargetList own_targets() const;
   void distribute();
+  SteadyTime look_after_waiting();
 
   ProfilesFanout fanout_;
   Counter& dropped_ = options().metrics.counter("pyroscope_scrape_profiles_dropped_total",
@@ -74,6 +76,10 @@ class Scrape final : public ComponentWith<Arguments> {
   ShedScrapes shed_{logger(), clock(), wake_};
   std::atomic<bool> cluster_has_changed_ = false;
   ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
+  static constexpr size_t loop_bytes = 4 << 10;
+  TargetRoom room_{loop_bytes};
+  SteadyTime next_pass_{};
+  SteadyTime next_count_{};  // When the scrapes of waiting targets count as left out again.
   std::atomic<bool> is_clustered_ = false;
   Cluster::Subscription offer_;
   // Both exist while it runs. They come last, so that they go before what they call.
@@ -126,6 +132,7 @@ void Scrape::distribute() {
   const auto* identity = options().services.find<Identity>();
   const std::string version = identity != nullptr ? identity->version : "";
   const auto wanted = arguments_.profiling.wanted();
+  room_.begin(loops_.size());
   decltype(loops_)::Choice choice(loops_);
   for (const Target& target : own_targets()) {
     for (const WantedProfile& profile : wanted) {
@@ -142,6 +149,7 @@ void Scrape::distribute() {
         known->update(settings_);
         continue;
       }
+      if (!room_.admit()) continue;
       const TargetLoop::Environment environment = {
           .receivers = fanout_,
           .dropped = dropped_,
@@ -154,6 +162,21 @@ void Scrape::distribute() {
       choice.add(key, std::make_shared<TargetLoop>(environment, *std::move(made), settings_));
     }
   }
+  if (room_.waiting() > 0) wake_.notify();
+}
+
+// Returns the time of the next call.
+SteadyTime Scrape::look_after_waiting() {
+  if (room_.waiting() == 0) return SteadyTime::max();
+  const SteadyTime now = clock().steady();
+  if (now < next_pass_) return next_pass_;
+  if (room_.is_worth_a_pass(loops_.size())) {
+    distribute();
+  } else if (now >= next_count_) {
+    next_count_ = now + settings_->interval;
+    count_skipped_scrapes(options().metrics, shed_, settings_->interval, room_.waiting());
+  }
+  return next_pass_ = clock().steady() + TargetRoom::pass_pause;
 }
 
 Task<> Scrape::run(StopToken stop) {
@@ -170,7 +193,8 @@ Task<> Scrape::run(StopToken stop) {
   const std::stop_callback on_stop(stop, [this] { wake_.notify(); });
   for (StopToken woken = wake_.listen(); !stop.stop_requested(); woken = wake_.listen()) {
     if (cluster_has_changed_.exchange(false) && arguments_.clustering.enabled) distribute();
-    co_await clock().sleep_until(shed_.report(options().host), woken);
+    const SteadyTime next_pass = look_after_waiting();
+    co_await clock().sleep_until(std::min(next_pass, shed_.report(options().host)), woken);
   }
   co_await loops_.stop();
 }

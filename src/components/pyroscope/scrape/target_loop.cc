@@ -19,6 +19,16 @@ bool counts_from_start(const ProfileTarget& target) {
 
 }  // namespace
 
+void count_skipped_scrapes(MetricRegistry& metrics, ShedScrapes& shed, Duration interval,
+                           size_t scrapes) {
+  metrics
+      .counter("alloy_scrapes_shed_total",
+               "Scrapes left out as a whole because the program was overloaded or short of memory.",
+               flow::lost(flow::profiles), {{"reason", "memory"}})
+      .add(static_cast<double>(scrapes));
+  shed.count(ShedReason::memory, interval, scrapes);
+}
+
 TargetLoop::TargetLoop(Environment environment, ProfileTarget target,
                        std::shared_ptr<const LoopSettings> settings)
     : environment_(environment), target_(std::move(target)), settings_(std::move(settings)) {
@@ -127,12 +137,7 @@ Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, 
 
 Result<> TargetLoop::skip_from(MemoryLevel level) {
   if (environment_.memory == nullptr || !environment_.memory->is_at_least(level)) return {};
-  environment_.metrics
-      .counter("alloy_scrapes_shed_total",
-               "Scrapes left out as a whole because the program was overloaded or short of memory.",
-               flow::lost(flow::profiles), {{"reason", "memory"}})
-      .add();
-  environment_.shed.count(ShedReason::memory, settings()->interval);
+  count_skipped_scrapes(environment_.metrics, environment_.shed, settings()->interval, 1);
   return fail("the scrape is skipped, because memory is short");
 }
 

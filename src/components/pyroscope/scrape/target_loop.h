@@ -35,6 +35,10 @@ struct TargetStatus {
   size_t last_bytes = 0;  // The size of the last profile.
 };
 
+// Counts scrapes that are left out because memory is short.
+void count_skipped_scrapes(MetricRegistry& metrics, ShedScrapes& shed, Duration interval,
+                           size_t scrapes);
+
 class TargetLoop {
  public:
   struct Environment {

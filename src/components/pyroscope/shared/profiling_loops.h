@@ -71,6 +71,10 @@ class ProfilingLoops {
     co_await tasks_.join();
   }
 
+  size_t size() const {
+    const MutexLock lock(mutex_);
+    return loops_.size();
+  }
   // From any thread.
   template <class Visit>
   void for_each(const Visit& visit) const {

@@ -10,7 +10,7 @@
 
 #include "base/executor.h"
 #include "base/mutex.h"
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 #include "components/shared/file_tail/tail.h"
 
 namespace alloy::file_tail {

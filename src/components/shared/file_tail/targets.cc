@@ -261,6 +261,7 @@ bool TailedTargets::is_leaving(const std::string& path) const {
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
   std::vector<std::shared_ptr<Tail>> fresh;
   const MutexLock lock(mutex_);
+  room_.begin(tails_.size());
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
@@ -275,6 +276,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
       tails_.insert(retired_.extract(leaving));
       continue;
     }
+    if (!room_.admit()) continue;
     auto tail =
         std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_of(key.path));
     tails_.emplace(key, tail);
@@ -468,30 +470,6 @@ void TailedTargets::save_positions() {
   for (const auto& tail : tails) tail->publish_end();
   if (const auto removed = marks.new_logs().remove_first(noted); !removed)
     options_.logger.error("error writing positions file", {{"error", removed.error()}});
-}
-
-std::vector<TailState> TailedTargets::states() const {
-  std::vector<TailState> states;
-  const MutexLock lock(mutex_);
-  for (const auto& [key, tail] : tails_) {
-    if (!tail->has_begun()) continue;
-    states.push_back({.key = key,
-                      .is_running = tail->is_running(),
-                      .position = tail->position(),
-                      .durable = tail->durable(),
-                      .size = tail->size(),
-                      .lines = tail->counters().lines});
-  }
-  return states;
-}
-
-std::set<std::string> TailedTargets::problems() const {
-  const MutexLock lock(mutex_);
-  std::set<std::string> problems = search_problems_;
-  for (const auto& [key, tail] : tails_)
-    if (std::string problem = tail->problem(); !problem.empty())
-      problems.insert(std::move(problem));
-  return problems;
 }
 
 }  // namespace alloy::file_tail

@@ -9,8 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "base/memory/target_room.h"
 #include "base/mutex.h"
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
@@ -107,6 +108,8 @@ class TailedTargets {
   bool reconcile(const FileSearch& search);
   // Tells whether the last reconcile() has left targets waiting for other components.
   bool awaits_others() const { return !awaited_.empty(); }
+  // Tells whether reconcile() could now begin targets that it has left waiting for memory.
+  bool has_room_for_waiting() const;
   // Returns when the patterns may match other files, or after the period. It must not run at the
   // same time as reconcile().
   Task<> wait_for_new_files(Duration period, StopToken stop) const {
@@ -245,6 +248,8 @@ class TailedTargets {
   // These settings apply to the paths that is_compressed_target accepts.
   std::shared_ptr<const TailSettings> archive_settings_ GUARDED_BY(mutex_);
   std::map<PositionKey, std::shared_ptr<Tail>> tails_ GUARDED_BY(mutex_);
+  static constexpr size_t target_bytes = 6 << 10;
+  TargetRoom room_ GUARDED_BY(mutex_){target_bytes};
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
   Retired retired_ GUARDED_BY(mutex_);

@@ -26,7 +26,7 @@ std::string_view name_of(ShedReason reason) {
 ShedScrapes::ShedScrapes(const Logger& logger, Clock& clock, WakeSignal& wake)
     : logger_(logger), clock_(clock), wake_(wake) {}
 
-void ShedScrapes::count(ShedReason reason, Duration interval) {
+void ShedScrapes::count(ShedReason reason, Duration interval, size_t scrapes) {
   const SteadyTime now = clock_.steady();
   uint64_t to_say = 0;
   bool is_news = false;
@@ -35,7 +35,7 @@ void ShedScrapes::count(ShedReason reason, Duration interval) {
     is_news = over_at_ <= now || reason_ != reason;
     over_at_ = std::max(over_at_, now + std::max(remembered_min, intervals_remembered * interval));
     reason_ = reason;
-    ++unsaid_;
+    unsaid_ += scrapes;
     if (said_at_ == SteadyTime() || now - said_at_ >= said_every) {
       to_say = std::exchange(unsaid_, 0);
       said_at_ = now;

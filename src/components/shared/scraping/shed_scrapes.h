@@ -23,8 +23,8 @@ class ShedScrapes {
   // `wake` is notified when there is a warning to log. All outlive it.
   ShedScrapes(const Logger& logger, Clock& clock, WakeSignal& wake);
 
-  // One scrape of a target with this interval is left out. From any thread.
-  void count(ShedReason reason, Duration interval);
+  // Scrapes of targets with this interval are left out. From any thread.
+  void count(ShedReason reason, Duration interval, size_t scrapes = 1);
   // Says in the health whether scrapes are left out, and returns when to call it again at the
   // latest.
   SteadyTime report(ComponentHost& host);

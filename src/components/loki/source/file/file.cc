@@ -165,7 +165,7 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
     // It has a copy, as it may be called on another thread while pause_ is replaced.
     const std::stop_callback on_stop(stop, [copy = pause_]() mutable { copy.request_stop(); });
     if (stop.stop_requested()) co_return;
-    if (!is_complete) {
+    if (!is_complete || targets_->has_room_for_waiting()) {
       co_await clock().sleep(backoff.next(), pause_.get_token());
       continue;
     }
@@ -173,8 +173,9 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
     co_await targets_->wait_for_new_files(given->arguments.file_match.sync_period,
                                           pause_.get_token());
     // Without patterns there is nothing new to find.
-    while (!given->search.has_patterns && given == given_ && !stop.stop_requested())
-      co_await clock().sleep(Duration::max() / 2, pause_.get_token());
+    while (!given->search.has_patterns && given == given_ && !stop.stop_requested() &&
+           !targets_->has_room_for_waiting())
+      co_await clock().sleep(save_interval, pause_.get_token());
   }
 }
 

@@ -8,7 +8,7 @@
 
 #include "base/time/time_layout.h"
 #include "components/otelcol/receiver/filelog/arguments.h"
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 #include "components/shared/file_tail/rotation/file_identity.h"
 #include "ottl/text/time_format.h"
 #include "text/patterns/glob.h"

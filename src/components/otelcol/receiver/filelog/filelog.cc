@@ -185,7 +185,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     if (stop.stop_requested()) return;
     leave_out_quiet(given, hanging, *found);
     is_first_search_ = is_first_look_ || (is_first_search_ && targets_->awaits_others());
-    if (is_new || !is_complete_ || *found != followed_) reconcile(given, *std::move(found));
+    if (is_new || !is_complete_ || *found != followed_ || targets_->has_room_for_waiting())
+      reconcile(given, *std::move(found));
     for (const auto& [path, size] : too_old) quiet_->note(path, size);
     problems.merge(targets_->problems());
     health_.report(std::move(problems));

@@ -110,7 +110,9 @@ MetricStore::Series* MetricStore::find_or_add(const std::string& name, const Eve
   size_t lines = 1;
   if (type == MetricType::histogram) lines = mapping.buckets.size() + 3;
   if (type == MetricType::summary) lines = mapping.summary.objectives.size() + 2;
-  const PageRoom::Share share = PageRoom::share_of(name, key, lines);
+  PageRoom::Share share = PageRoom::share_of(name, key, lines);
+  // A new name also brings its lines for help and type.
+  if (known == families_.end()) share.bytes += PageRoom::share_of(name, {}, 2).bytes;
   if (series_ >= series_max_ || !room_.take(share)) {
     counters_.count_event_error("too_many_series", event.count);
     return nullptr;

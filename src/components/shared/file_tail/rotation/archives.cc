@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "components/shared/file_tail/decoding/zero_runs.h"
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 
 namespace alloy::file_tail {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "base/clock.h"
 #include "base/mutex.h"
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 #include "components/shared/file_tail/quiet_files.h"
 #include "components/shared/file_tail/rotation/log_traces.h"
 #include "components/shared/file_tail/rotation/stored_positions.h"

@@ -1,4 +1,4 @@
-#include "components/shared/file_tail/mount_watch.h"
+#include "components/shared/file_tail/mounts/mount_watch.h"
 
 #include <atomic>
 #include <cstdlib>

@@ -1,0 +1,61 @@
+// Decides how many targets a component takes on. Each keeps memory for as long as it is there, so
+// those that don't fit under the memory limit wait.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/duration.h"
+#include "base/memory/memory_limit.h"
+
+namespace alloy {
+
+// This class isn't thread-safe.
+class TargetRoom {
+ public:
+  // The targets of one pass have taken their memory after this time.
+  static constexpr Duration pass_pause = 1s;
+
+  explicit TargetRoom(size_t target_bytes) : target_bytes_(target_bytes) {}
+
+  // Begins a pass over all wanted targets. The component already has `present` ones.
+  void begin(size_t present) {
+    most_ = std::max(most_, present);
+    free_ = free_beside(present);
+    waiting_ = 0;
+  }
+  // Tells whether one more target may be added in this pass.
+  [[nodiscard]] bool admit() {
+    if (free_ == 0) {
+      ++waiting_;
+      return false;
+    }
+    --free_;
+    return true;
+  }
+  size_t waiting() const { return waiting_; }
+  // A pass over many targets is only worth its time if it lets a fair part of them in.
+  bool is_worth_a_pass(size_t present) const {
+    return waiting_ > 0 && free_beside(present) >= std::min(waiting_, 1 + present / 32);
+  }
+
+ private:
+  // A few targets are never the cause of a shortage, nor are those that replace others. Beyond
+  // them, a pass takes only half of what is free, since other components see the same memory.
+  size_t free_beside(size_t present) const {
+    const uint64_t limit = program_memory_limit();
+    if (limit == 0) return SIZE_MAX;
+    const size_t granted = std::max<size_t>(most_, limit / 32 / target_bytes_);
+    const uint64_t bytes_max = limit / 100 * 85;
+    const uint64_t free_bytes = bytes_max - std::min(bytes_max, resident_bytes());
+    return std::max<size_t>(granted - std::min(granted, present), free_bytes / 2 / target_bytes_);
+  }
+
+  const size_t target_bytes_;
+  size_t most_ = 0;  // The largest number of targets that it has had.
+  size_t free_ = 0;
+  size_t waiting_ = 0;
+};
+
+}  // namespace alloy

@@ -1,0 +1,48 @@
+// Decides whether the aggregator has room for new series.
+#include "components/prometheus/aggregate/aggregator.h"
+
+namespace alloy::prometheus::aggregate {
+
+// Room is decided once per batch, so that a histogram never gets only some of its buckets in.
+void Aggregator::begin_batch() {
+  now_ms_ = to_unix_milliseconds(clock_.wall());
+  decide_room();
+}
+
+void Aggregator::decide_room() {
+  has_room_ = room() > 0;
+  decided_output_bytes_ = table_.output_bytes();
+}
+
+size_t Aggregator::room() {
+  if (memory_ != nullptr && (memory_->is_at_least(MemoryLevel::high) || !can_close())) return 0;
+  return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
+}
+
+// The last histograms that find room may exceed the limit, so that they stay whole.
+bool Aggregator::admits_input(uint64_t gathering_id) {
+  constexpr size_t surplus_inputs_max = 100'000;
+  // Ended series give up their places. A larger table is searched for them less often.
+  const auto sweep_interval_ms = static_cast<int64_t>(table_.inputs_count() / 5000);
+  if (!has_room_ && has_ended_inputs_ && table_.inputs_count() >= inputs_max_ &&
+      std::abs(now_ms_ - swept_ms_) > sweep_interval_ms) {
+    has_ended_inputs_ = false;
+    swept_ms_ = now_ms_;
+    table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000), Table::Room::lacking);
+    has_room_ = room() > 0;
+  }
+  return (has_room_ || table_.gathering().knows(gathering_id)) &&
+         table_.inputs_count() < inputs_max_ + surplus_inputs_max;
+}
+
+// Each output is a series, so one batch or a new rule can multiply what the results take.
+bool Aggregator::admits_outputs(const Rule& rule) {
+  constexpr size_t step_bytes = 2 << 20;
+  if (memory_ == nullptr || memory_->limit() == 0 || rule.outputs.size() <= 1) return true;
+  const Group* const group = table_.find_group(result_.labels());
+  if (group != nullptr && group->outputs.size() >= rule.outputs.size()) return true;
+  if (table_.output_bytes() > decided_output_bytes_ + step_bytes) decide_room();
+  return has_room_ || (group != nullptr && can_close());
+}
+
+}  // namespace alloy::prometheus::aggregate

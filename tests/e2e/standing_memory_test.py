@@ -1,0 +1,109 @@
+"""Tests that what stays in memory for each target, file, result or series follows the memory limit."""
+import json
+import socket
+import tempfile
+import unittest
+
+from http_targets import Quiet, Server
+from log_sink import LogSink
+from peers import Alloy, Story, eventually, free_port, http
+from products_test import MIB, peak_bytes
+from sender_shapes_test import is_listening
+
+LIMIT = 128 * MIB
+QUANTILES = """
+prometheus.scrape "s" {
+  targets         = [{__address__ = "%s"}]
+  scrape_interval = "3s"
+  scrape_timeout  = "3s"
+  forward_to      = [prometheus.aggregate.a.receiver]
+}
+prometheus.aggregate "a" {
+  interval   = "3s"
+  forward_to = []
+  rule {
+    match     = "m"
+    by        = ["a"]
+    quantiles = [for i in range(99) : (i + 1) / 100.0]
+  }
+}
+"""
+
+
+class Page(Server):
+    def __init__(self, body, content_type):
+        class Handler(Quiet):
+            def do_GET(self):
+                self.answer(200, body.encode(), content_type)
+
+        super().__init__(Handler)
+
+
+class StandingMemory(Story):
+    def start(self, config):
+        return self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
+                                wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
+
+    def check_peak(self, alloy):
+        # The limit is nine tenths of what a control group would allow.
+        self.assertLess(peak_bytes(alloy.child.pid), LIMIT / 0.9)
+        self.assertEqual(alloy.stop(), 0)
+
+    def test_targets_that_do_not_fit_wait(self):
+        # The targets are the test's own server, and few of them are due within the test.
+        answer = self.enter(Page("", "text/plain"))
+        groups = [{"targets": [answer.address], "labels": {"service_name": str(i)}} for i in range(70_000)]
+        discovery = self.enter(Page(json.dumps(groups), "application/json"))
+        for scrape in ("prometheus.scrape", "pyroscope.scrape"):
+            with self.subTest(scrape):
+                alloy = self.start(f'discovery.http "d" {{ url = "http://{discovery.address}" }}\n{scrape} "s" {{\n'
+                                   'targets = discovery.http.d.targets\nforward_to = []\nscrape_interval = "24h"\n}\n')
+                eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") > 0, 60, "targets to wait")
+                self.check_peak(alloy)
+
+    def test_files_that_do_not_fit_wait_and_are_read_when_others_are_gone(self):
+        sink = self.enter(LogSink())
+        logs = self.folder / "logs"
+        logs.mkdir()
+        paths = [logs / f"{i:05}.log" for i in range(30_000)]
+        for path in paths:
+            path.write_text(path.stem + "\n")
+        config = (f'loki.source.file "f" {{\ntargets = [{{__path__ = "{logs}/PATTERN.log"}}]\n'
+                  'file_match { enabled = true }\nforward_to = [loki.write.w.receiver]\n}\n'
+                  f'loki.write "w" {{\nendpoint {{ url = "{sink.url}" }}\n}}\n')
+        alloy = self.start(config.replace("PATTERN", "*"))
+        eventually(lambda: "files wait, because memory is short" in alloy.log(), 60, "files to wait")
+        eventually(lambda: paths[0].stem in sink.lines, 60, "the first file")
+        self.assertEqual(alloy.reload(config.replace("PATTERN", "299*"))[0], 200)
+        eventually(lambda: paths[-1].stem in sink.lines, 60, "the last file")
+        self.check_peak(alloy)
+
+    def test_results_with_many_outputs_are_refused_in_time(self):
+        target = self.enter(Page("".join(f'm{{a="{i}",pod="p"}} 1\n' for i in range(30_000)), "text/plain"))
+        alloy = self.start(QUANTILES % target.address)
+        eventually(lambda: "new series are dropped" in alloy.log(), 60, "series to be dropped")
+        self.assertGreater(alloy.metric_sum("alloy_prometheus_aggregate_results"), 1000)
+        self.check_peak(alloy)
+
+    def test_a_page_that_is_full_can_be_served(self):
+        port = free_port()
+        alloy = self.start(f'prometheus.exporter.statsd "s" {{\nlisten_tcp = "127.0.0.1:{port}"\nlisten_udp = ""\n}}\n')
+        eventually(lambda: is_listening("tcp", port))
+        with socket.create_connection(("127.0.0.1", port)) as sender:
+            sender.sendall("".join(f"m{i}:1|c\n" for i in range(300_000)).encode())
+        url = alloy.url("/api/v0/component/prometheus.exporter.statsd.s/metrics")
+        eventually(lambda: "too_many_series" in http(url)[1], 30, "a page that tells of dropped series")
+        self.check_peak(alloy)
+
+    def test_joined_objects_are_charged_in_full(self):
+        alloy = self.start("")
+        status, body = alloy.reload(
+            'locals {\nx = [for l in [[for i in range(20000) : {a = "x"}]] : array.combine_maps(l, l, ["a"])]\n}\n')
+        self.assertEqual(status, 400)
+        self.assertIn("more than 112 MiB of values", body)
+        # The budget of a load doesn't follow what is in use.
+        self.assertLess(peak_bytes(alloy.child.pid), 1.2 * LIMIT)
+
+
+if __name__ == "__main__":
+    unittest.main()
