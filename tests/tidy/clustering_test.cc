@@ -13,8 +13,9 @@ namespace {
 const std::set<std::string, std::less<>> asking_folders = {
     "src/components/otelcol/processor/tail_sampling/", "src/components/prometheus/aggregate/"};
 // These look at the cluster, and divide no work.
-const std::set<std::string, std::less<>> onlookers = {"src/components/shared/exporter/exporter.cc",
-                                                      "src/components/shared/measure_load.h"};
+const std::set<std::string, std::less<>> onlookers = {
+    "src/components/prometheus/remote_write/remote_write.cc",
+    "src/components/shared/exporter/exporter.cc", "src/components/shared/measure_load.h"};
 
 }  // namespace
 

@@ -124,7 +124,11 @@ Task<> ClusterService::announce_to(cluster::Peer peer, std::string body) {
 
 void ClusterService::notice_pause() {
   const SteadyTime now = clock_.steady();
-  if (now - pause_min > tick_due_) resumed_ = now;
+  if (now - pause_min <= tick_due_) return;
+  resumed_ = now;
+  // The others may have done this node's work meanwhile, which its view doesn't show.
+  has_work_moved_ = true;
+  peers_changed_.notify();
 }
 
 Result<> ClusterService::on_announcement(std::string_view content) {

@@ -9,6 +9,8 @@
 namespace alloy::outgoing {
 namespace {
 
+// A new owner may have begun this long before it is told of a change, as after a pause.
+constexpr Duration notice_max = 5s;
 // A former owner may queue the last samples of a series this long after a change.
 constexpr Duration handover_max = 30s;
 // A younger request is simply under way, and no backlog.
@@ -50,7 +52,8 @@ BacklogOrder::BacklogOrder(Options options, std::shared_ptr<Sender> sender)
 void BacklogOrder::note_change() {
   const int64_t now_ms = to_unix_milliseconds(options_.clock.wall());
   const MutexLock lock(mutex_);
-  if (changes_.empty() || changes_.back().until_ms < now_ms) changes_.push_back({now_ms});
+  if (changes_.empty() || changes_.back().until_ms < now_ms)
+    changes_.push_back({now_ms - notice_max / 1ms});
   changes_.back().until_ms = now_ms + handover_max / 1ms;
   must_ask_ = true;
   changed_.notify();
