@@ -13,8 +13,9 @@ namespace alloy::go_template {
 
 class Executor {
  public:
-  Executor(const Program& program, std::string& out, Allowance* allowance = nullptr)
-      : program_(program), out_(out), allowance_(allowance) {}
+  Executor(const Program& program, std::string& out, Allowance* allowance = nullptr,
+           size_t work = 0)
+      : program_(program), out_(out), allowance_(allowance), work_(work) {}
 
   // False when it failed; what was written so far stays.
   bool run(const std::vector<Node>& nodes, const Value& dot);
@@ -24,6 +25,7 @@ class Executor {
   }
   const std::string& error() const { return failure_.message; }
   bool is_beyond_limits() const;
+  size_t work() const { return work_; }
 
  private:
   enum class Flow : uint8_t { normal, break_, continue_ };
@@ -73,7 +75,7 @@ class Executor {
   Flow flow_ = Flow::normal;
   Failure failure_;
   int depth_ = 0;
-  size_t work_ = 0;
+  size_t work_;
 };
 
 }  // namespace alloy::go_template

@@ -24,9 +24,11 @@ class TextTemplate {
   static Result<TextTemplate> parse(std::string_view text);
 
   const std::string& text() const { return text_; }
-  // Appends what the template makes of the data.
+  // Appends what the template makes of the data. Executions with the same `shared_steps`, which
+  // begins at 0, share one limit for what they take beyond a few steps each.
   Result<> execute(const go_template::Data& data, std::string& out,
-                   go_template::Allowance* allowance = nullptr) const;
+                   go_template::Allowance* allowance = nullptr,
+                   size_t* shared_steps = nullptr) const;
 
   friend bool operator==(const TextTemplate& left, const TextTemplate& right) {
     return left.text_ == right.text_;

@@ -70,6 +70,15 @@ TEST_CASE("stage.replace fills empty lines, too") {
                 {std::string_view(), "x"}) == Lines{R"({job="t"} > )", R"({job="t"} > x)"});
 }
 
+TEST_CASE("the replacements in one line share their limit of steps") {
+  const std::string stage = R"--(stage.replace {
+    expression = "(a)"
+    replace    = "{{ range until 100000 }}{{ end }}b"
+  })--";
+  const std::string many(50, 'a');
+  CHECK(through(stage, {"a", many}) == Lines{R"({job="t"} b)", R"({job="t"} )" + many});
+}
+
 TEST_CASE("stage.metrics keeps one metric of each name, and counters never fall") {
   ProcessFixture process;
   REQUIRE(process.configure(R"(

@@ -152,6 +152,7 @@ class ReplaceStage final : public Stage {
     bool is_fine = true;
     const char* copied = text.data();
     std::string made;
+    size_t steps = 0;
     expression_.for_each_match(text, -1, [&](std::span<const std::string_view> groups) {
       if (first.empty()) first.assign(groups.begin(), groups.end());
       for (const std::string_view group : groups.subspan(1)) {
@@ -159,7 +160,7 @@ class ReplaceStage final : public Stage {
         if (group.data() == nullptr || !is_fine) continue;
         made.clear();
         data.set_value(group);
-        const Result<> executed = replacement_.execute(data, made, allowance_);
+        const Result<> executed = replacement_.execute(data, made, allowance_, &steps);
         is_fine = executed.has_value();
         if (!is_fine) log_template_failure(logger_, executed.error());
         // Groups inside of groups that were replaced stay out.
