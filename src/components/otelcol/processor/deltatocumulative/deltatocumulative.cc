@@ -49,6 +49,11 @@ struct Total : LastPoint {
   uint64_t late_points = 0;
 };
 
+struct Times {
+  uint64_t start = 0;
+  uint64_t end = 0;
+};
+
 class DeltaToCumulative final : public Processor<Arguments> {
  public:
   explicit DeltaToCumulative(const Options& options)
@@ -107,7 +112,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
               if (otlp::temporality_of(metric) != otlp::Temporality::delta) return;
               auto& changed = data.edit();
               changed.temporality = otlp::Temporality::cumulative;
-              changed.points.erase_if([&](const auto& point) {
+              changed.points.erase_if([&](auto& point) {
                 mutex_.assume_held();
                 return !becomes_total(context, metric, point);
               });
@@ -148,9 +153,32 @@ class DeltaToCumulative final : public Processor<Arguments> {
     return true;
   }
 
+  template <class Point>
+  static bool add_earlier(Lazy<Point>& point, std::string_view total, Scratch& scratch) {
+    const Lazy<Point> earlier(scratch.keep(total), scratch);
+    Point sum = point.read();
+    if (!add_total(sum, earlier.read(), scratch)) return false;
+    sum.start_time_unix_nano = earlier.read().start_time_unix_nano;
+    point.edit() = sum;
+    return true;
+  }
+
+  // A point of a few bytes gets all buckets of its total, which only stay in their encoded form.
+  bool add_earlier(Lazy<otlp::ExponentialHistogramDataPoint>& point, std::string_view total,
+                   Scratch& scratch) REQUIRES(mutex_) {
+    using Point = otlp::ExponentialHistogramDataPoint;
+    of_point_.reset();
+    Lazy<Point> sum(point.encoded(), of_point_);
+    if (!add_earlier<Point>(sum, total, of_point_)) return false;
+    std::string encoded;
+    sum.append_to(encoded);
+    point = Lazy<Point>(scratch.keep(std::string_view(encoded)), scratch);
+    return true;
+  }
+
   // False: the point can't be added, and goes.
   template <class Point>
-  bool becomes_total(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point)
+  bool becomes_total(const ottl::Context& context, const Metric& metric, Lazy<Point>& point)
       REQUIRES(mutex_) {
     const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
     Total* total = table_.find_or_add(key, options().clock.steady(),
@@ -161,18 +189,16 @@ class DeltaToCumulative final : public Processor<Arguments> {
       count_error("limit");
       return false;
     }
+    Times times{point.read().start_time_unix_nano, time};
     const bool was_refused = !refused_.empty() && refused_.erase({time, key}) > 0;
     if (!total->encoded.empty()) {
-      // A point that is left out needs no copy of the total, which may be large.
-      const auto copy_total = [&] {
-        return Lazy<Point>(context.scratch.keep(std::string_view(total->encoded)), context.scratch);
-      };
       // Later points have gone on without this one, so it shows in the next total.
       if (was_refused && time < total->time) {
-        const Lazy<Point> earlier = copy_total();
-        if (!add_total(earlier.edit(), point.read(), context.scratch))
-          count_error("delta.ErrOutOfOrder");
-        step(key, *total, earlier, time);
+        of_point_.reset();
+        const Lazy<Point> earlier(of_point_.keep(std::string_view(total->encoded)), of_point_);
+        if (!add_total(earlier.edit(), point.read(), of_point_)) count_error("delta.ErrOutOfOrder");
+        step(key, *total, earlier,
+             {earlier.read().start_time_unix_nano, earlier.read().time_unix_nano}, time);
         return false;
       }
       if (point.read().start_time_unix_nano < total->start_time) {
@@ -183,23 +209,18 @@ class DeltaToCumulative final : public Processor<Arguments> {
         count_error("delta.ErrOutOfOrder");
         return false;
       }
-      const Lazy<Point> earlier = copy_total();
-      Point sum = point.read();
-      if (add_total(sum, earlier.read(), context.scratch)) {
-        sum.start_time_unix_nano = earlier.read().start_time_unix_nano;
-        point.edit() = sum;
-      }
+      if (add_earlier(point, total->encoded, context.scratch)) times.start = total->start_time;
     }
-    step(key, *total, point, time);
+    step(key, *total, point, times, time);
     return true;
   }
 
   template <class Point>
-  void step(const otlp::Digest& key, Total& total, const Lazy<Point>& next_total,
+  void step(const otlp::Digest& key, Total& total, const Lazy<Point>& next_total, Times times,
             uint64_t point_time) REQUIRES(mutex_) {
     Total next;
-    next.time = next_total.read().time_unix_nano;
-    next.start_time = next_total.read().start_time_unix_nano;
+    next.time = times.end;
+    next.start_time = times.start;
     next.late_points = total.late_points + (point_time < next.time ? 1 : 0);
     next_total.append_to(next.encoded);
     forks_.step(key, total, std::move(next), point_time);
@@ -223,6 +244,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
       options(), SeriesSteps<Total>([this](const auto& step) { note_refused(step); })};
   // No total has these points, since their batches were refused. Each is a time and a series.
   std::set<std::pair<uint64_t, otlp::Digest>> refused_ GUARDED_BY(mutex_);
+  Scratch of_point_ GUARDED_BY(mutex_){4 << 10};
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};
   SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
   // These last points were passed on.

@@ -32,6 +32,7 @@ class Regrouped {
     if (const auto known = places_.find(place); known != places_.end()) return *known->second;
     const otlp::Resource& resource = context.resource->read();
     const otlp::Scope& scope = context.scope->read();
+    if (places_.size() == places_max_) budget_.add_written(budget_.bytes_left() + 1);
     if (last_ != nullptr && budget_.is_exceeded()) return *last_;
     budget_.add_written(otlp::bytes_of(resource.attributes) + otlp::bytes_of(scope.attributes) +
                         scope.name.size() + scope.version.size());
@@ -114,8 +115,16 @@ class Regrouped {
   using Place = std::tuple<const void*, const void*, otlp::Digest>;
   using MetricPlace = std::tuple<const void*, otlp::MetricType, std::string_view>;
 
+  // A group takes far more memory here than in the result, so a batch with many comes in halves.
+  static size_t find_places_max() {
+    constexpr size_t place_bytes = 1 << 10;
+    const uint64_t limit = otlp::RequestBudget::memory_limit();
+    return limit > 0 && Offer::terms().may_be_halved ? limit / 4 / place_bytes : SIZE_MAX;
+  }
+
   Scratch& scratch_;
   otlp::RequestBudget& budget_;
+  const size_t places_max_ = find_places_max();
   const size_t bytes_max_;
   otlp::Lazy<otlp::Telemetry<Item>> root_;
   std::map<otlp::Digest, otlp::Lazy<otlp::ResourceItems<Item>>> resources_;
