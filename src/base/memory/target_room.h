@@ -19,9 +19,11 @@ class TargetRoom {
 
   explicit TargetRoom(size_t target_bytes) : target_bytes_(target_bytes) {}
 
+  // Lets others take the places of these targets when they have ended.
+  void keep_places(size_t present) { most_ = std::max(most_, present); }
   // Begins a pass over all wanted targets. The component already has `present` ones.
   void begin(size_t present) {
-    most_ = std::max(most_, present);
+    keep_places(present);
     free_ = free_beside(present);
     waiting_ = 0;
   }

@@ -6,12 +6,8 @@ namespace alloy::prometheus::aggregate {
 // Room is decided once per batch, so that a histogram never gets only some of its buckets in.
 void Aggregator::begin_batch() {
   now_ms_ = to_unix_milliseconds(clock_.wall());
-  decide_room();
-}
-
-void Aggregator::decide_room() {
   has_room_ = room() > 0;
-  decided_output_bytes_ = table_.output_bytes();
+  if (has_room_) closable_output_bytes_ = table_.output_bytes();
 }
 
 size_t Aggregator::room() {
@@ -35,14 +31,17 @@ bool Aggregator::admits_input(uint64_t gathering_id) {
          table_.inputs_count() < inputs_max_ + surplus_inputs_max;
 }
 
-// Each output is a series, so one batch or a new rule can multiply what the results take.
+// Each output is a series, so one batch or a new rule can multiply what the results take. Between
+// the parts of a histogram, the question is put off for longer.
 bool Aggregator::admits_outputs(const Rule& rule) {
-  constexpr size_t step_bytes = 2 << 20;
   if (memory_ == nullptr || memory_->limit() == 0 || rule.outputs.size() <= 1) return true;
   const Group* const group = table_.find_group(result_.labels());
   if (group != nullptr && group->outputs.size() >= rule.outputs.size()) return true;
-  if (table_.output_bytes() > decided_output_bytes_ + step_bytes) decide_room();
-  return has_room_ || (group != nullptr && can_close());
+  const size_t step_bytes = is_histogram_part(labels_) ? 8 << 20 : 2 << 20;
+  if (table_.output_bytes() < closable_output_bytes_ + step_bytes) return true;
+  if (!can_close()) return false;
+  closable_output_bytes_ = table_.output_bytes();
+  return true;
 }
 
 }  // namespace alloy::prometheus::aggregate

@@ -299,7 +299,7 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   const uint64_t gathering_id = current_batch_facts().may_be_partial && is_histogram_part(labels_)
                                     ? 2 * histogram_hash(labels_) + histogram_hash(result_.labels())
                                     : 0;
-  if (!admits_outputs(*rule) || (input == IdTable::none && !admits_input(gathering_id)))
+  if ((input == IdTable::none && !admits_input(gathering_id)) || !admits_outputs(*rule))
     return place;
   const GroupNumber number = input == IdTable::none ? table_.find_or_add_group(result_.labels())
                                                     : table_.input(input).group;

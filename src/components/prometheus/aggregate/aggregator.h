@@ -257,7 +257,6 @@ class Aggregator final : public outgoing::SamplesRelay {
   bool can_close(size_t freed_bytes = 0) REQUIRES(mutex_) {
     return memory_->room() > closing_bytes() - std::min(closing_bytes(), freed_bytes);
   }
-  void decide_room() REQUIRES(mutex_);
   bool admits_outputs(const Rule& rule) REQUIRES(mutex_);
   bool admits_input(uint64_t gathering_id = 0) REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
@@ -360,7 +359,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
-  size_t decided_output_bytes_ GUARDED_BY(mutex_) = 0;  // The table had these at that decision.
+  size_t closable_output_bytes_ GUARDED_BY(mutex_) = 0;  // There was room beside these.
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_sources_ GUARDED_BY(mutex_) = false;
   std::string for_others_ GUARDED_BY(mutex_);

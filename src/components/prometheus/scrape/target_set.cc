@@ -66,9 +66,11 @@ TargetSet::TargetSet(SeriesStore& store, MetricsFanout& receivers, ScrapeMetrics
 
 TargetSet::~TargetSet() = default;
 
-bool TargetSet::has_target(uint64_t key) const {
+std::unordered_set<uint64_t> TargetSet::hashes_of_labels() const {
+  std::unordered_set<uint64_t> hashes;
   const MutexLock lock(mutex_);
-  return loops_.contains(key);
+  for (const auto& [key, loop] : loops_) hashes.insert(loop->labels().hash());
+  return hashes;
 }
 
 size_t TargetSet::size() const {
@@ -76,12 +78,15 @@ size_t TargetSet::size() const {
   return loops_.size();
 }
 
-// Targets that the set doesn't have yet are left out unless `room` admits them.
+// Targets whose labels the set doesn't have yet are left out unless `room` admits them.
 std::map<uint64_t, ScrapeTarget> TargetSet::resolve(const TargetList& targets,
                                                     std::span<const ClusterTerm> terms,
                                                     const TargetDefaults& defaults,
                                                     TargetRoom* room, size_t& failed) {
   std::map<uint64_t, ScrapeTarget> resolved;
+  if (targets.empty()) return resolved;
+  const std::unordered_set<uint64_t> present = hashes_of_labels();
+  std::unordered_set<uint64_t> waiting;  // Discovery often names a target several times.
   size_t index = 0;
   size_t long_bytes = 0;
   size_t too_long = 0;
@@ -98,8 +103,12 @@ std::map<uint64_t, ScrapeTarget> TargetSet::resolve(const TargetList& targets,
       }
       scrape_target->set_term(term);
       const uint64_t key = scrape_target->key();
-      if (!resolved.contains(key) && (has_target(key) || (room != nullptr && room->admit())))
+      if (resolved.contains(key) || waiting.contains(key)) continue;
+      if (present.contains(scrape_target->public_labels.hash()) ||
+          (room != nullptr && room->admit()))
         resolved.emplace(key, *std::move(scrape_target));
+      else
+        waiting.insert(key);
       continue;
     }
     ++failed;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <set>
 #include <span>
+#include <unordered_set>
 #include <vector>
 
 #include "base/executor.h"
@@ -78,7 +79,7 @@ class TargetSet final : private ScrapeSource {
                                            std::span<const ClusterTerm> terms,
                                            const TargetDefaults& defaults, TargetRoom* room,
                                            size_t& failed);
-  bool has_target(uint64_t key) const;
+  std::unordered_set<uint64_t> hashes_of_labels() const;
   size_t size() const;
   SteadyTime look_after_waiting();
   void schedule(TargetLoop& loop);

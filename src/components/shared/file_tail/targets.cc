@@ -120,6 +120,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     const MutexLock lock(mutex_);
     settings_ = settings;
     archive_settings_ = archive_settings;
+    room_.keep_places(tails_.size());
     const auto renew = [this](const auto& entry) {
       mutex_.assume_held();
       const auto& own = settings_of(entry.first.path);
@@ -140,7 +141,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
     inherited.clear();
     for (const auto& [key, position] : options_.positions->all()) inherited.push_back(key);
     note_unmatched(inherited, hanging);
-    note_followed(inherited, hanging);
+    note_followed(inherited, wanted, hanging);
   }
   relabel_unmatched(inherited);
   if (!inherited.empty()) begin_rotated_away(inherited, hanging, vanished);
@@ -276,7 +277,10 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
       tails_.insert(retired_.extract(leaving));
       continue;
     }
-    if (!room_.admit()) continue;
+    // A file that begins at its end would skip what is written while it waits.
+    const bool may_wait =
+        !settings_->tail_from_end || published_position(*options_.positions, key) > 0;
+    if (may_wait && !room_.admit()) continue;
     auto tail =
         std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_of(key.path));
     tails_.emplace(key, tail);

@@ -152,7 +152,8 @@ class TailedTargets {
   void note_unmatched(std::span<const PositionKey> former, const HangingMounts& hanging);
   void relabel_unmatched(std::vector<PositionKey>& inherited);
   bool awaits_targets() const;
-  void note_followed(std::span<const PositionKey> former, const HangingMounts& hanging);
+  void note_followed(std::span<const PositionKey> former, const Labels& wanted,
+                     const HangingMounts& hanging);
   bool save_file(const std::string& name, const std::string& text) const;
   void save_route();
   static outgoing::ReaderRoute::Cause cause_of_removal(const std::string& path);

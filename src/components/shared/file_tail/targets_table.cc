@@ -98,11 +98,12 @@ bool TailedTargets::awaits_targets() const {
 
 // A file that a component's own patterns don't find any more was excluded on purpose, unless the
 // patterns come from discovery.
-void TailedTargets::note_followed(std::span<const PositionKey> former,
+void TailedTargets::note_followed(std::span<const PositionKey> former, const Labels& wanted,
                                   const HangingMounts& hanging) {
   const bool searches = previous_->searches_itself() && !awaits_targets();
   for (const PositionKey& key : former) {
-    if (hanging.concern(key.path) || !options_.marks->is_followed(key) || find_target(key))
+    if (hanging.concern(key.path) || !options_.marks->is_followed(key) || find_target(key) ||
+        wanted.contains(key))
       continue;
     const auto file = inspect(key.path);
     removed_[key].is_missing = !file;

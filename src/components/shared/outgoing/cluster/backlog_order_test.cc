@@ -177,8 +177,8 @@ TEST_CASE_FIXTURE(OrderedNode, "only requests from after a change of the cluster
   const int64_t after_ms = now_ms();
   REQUIRE(eventually(1ms, [&] { return polls > 2; }));
   backend->is_down = false;
-  REQUIRE(eventually(1ms, [&] { return sender->is_at_horizon(); }));
-  CHECK(sender->oldest_appended_ms() == after_ms);
+  CHECK(eventually(
+      1ms, [&] { return sender->is_at_horizon() && sender->oldest_appended_ms() == after_ms; }));
 }
 
 }  // namespace alloy::outgoing
