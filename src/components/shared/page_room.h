@@ -28,9 +28,15 @@ class PageRoom {
     return {.bytes = bytes * lines, .is_long = bytes > usual_line_bytes_max};
   }
 
+  // If the program scrapes the page itself, it also needs memory for the body and the series.
+  enum class Reader : unsigned char { other_program, this_program };
+
   // `memory` is null where there is no budget. A scrape needs a few times the size of its page.
-  explicit PageRoom(MemoryBudget* memory, size_t bytes_max = all_series_bytes_max)
-      : memory_(memory), bytes_max_(bytes_of_share(memory, {.parts = 4, .bytes_max = bytes_max})) {}
+  explicit PageRoom(MemoryBudget* memory, size_t bytes_max = all_series_bytes_max,
+                    Reader reader = Reader::other_program)
+      : memory_(memory),
+        bytes_max_(bytes_of_share(memory, {.parts = 4, .bytes_max = bytes_max})),
+        copies_in_a_scrape_(reader == Reader::this_program ? 5 : 2) {}
 
   [[nodiscard]] bool take(Share share) {
     size_t& taken = share.is_long ? long_bytes_ : usual_bytes_;
@@ -47,15 +53,15 @@ class PageRoom {
   // so they must stop well before the level at which reading pauses: it would never resume.
   // They must also leave room to serve the page and to scrape it, or all of them would be lost.
   bool is_memory_short() const {
-    constexpr size_t copies_in_a_scrape = 5;
     const size_t bytes = usual_bytes_ + long_bytes_;
     return memory_ != nullptr && bytes > memory_->limit() / 20 &&
            (memory_->is_at_least(MemoryLevel::tight) ||
-            memory_->room() / copies_in_a_scrape < bytes);
+            memory_->room() / copies_in_a_scrape_ < bytes);
   }
 
   MemoryBudget* memory_;
   size_t bytes_max_;
+  size_t copies_in_a_scrape_;
   size_t usual_bytes_ = 0;
   size_t long_bytes_ = 0;
 };

@@ -93,7 +93,7 @@ struct Session final : MetricsSource {
         store(std::move(mappings),
               {.kind = a.cache_type == "lru" ? CacheKind::lru : CacheKind::random,
                .size_max = static_cast<size_t>(std::max(a.cache_size, 0))},
-              counters, clock, PageRoom(memory, statsd_room_bytes)),
+              counters, clock, PageRoom(memory, statsd_room_bytes, PageRoom::Reader::this_program)),
         queue({.batches_max = count_batches_max(a, memory),
                .flush_threshold = static_cast<size_t>(std::max(a.event_flush_threshold, 1)),
                .flush_interval = a.event_flush_interval},
