@@ -38,6 +38,13 @@ class ChosenSettings {
   std::map<HistogramChoice, std::shared_ptr<const LoopSettings>> known_;
 };
 
+std::shared_ptr<const LoopSettings> beyond_target_limit(LoopSettings settings, size_t targets,
+                                                        size_t limit) {
+  settings.forced_error =
+      fmt::format("target_limit exceeded (number of targets: {}, limit: {})", targets, limit);
+  return std::make_shared<const LoopSettings>(std::move(settings));
+}
+
 std::shared_ptr<void> show(const Options& options, const ScrapeSource& source) {
   auto* page = options.services.find<ScrapedTargets>();
   return page == nullptr ? nullptr : page->add(options.global_id(), source);
@@ -139,10 +146,7 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
   }
   if (target_limit > 0 && count > target_limit) {
     environment_.metrics.count_target_limit();
-    auto forced = std::make_shared<LoopSettings>(*settings);
-    forced->forced_error = fmt::format("target_limit exceeded (number of targets: {}, limit: {})",
-                                       count, target_limit);
-    settings = std::move(forced);
+    settings = beyond_target_limit(*settings, count, target_limit);
   }
   environment_.metrics.set_targets(count, target_limit);
   size_t ignored = 0;

@@ -132,7 +132,7 @@ Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
 std::optional<int64_t> BacklogOrder::oldest_of_peers() {
   std::optional<int64_t> oldest_ms;
   for (const auto& [node, backlog] : peers_) {
-    if (options_.clock.steady() - backlog.unchanged_since < patience) {
+    if (options_.clock.steady() - backlog.unchanged_since < standstill_timeout) {
       oldest_ms = std::min(oldest_ms.value_or(INT64_MAX), backlog.oldest_ms);
     } else if (sender_->is_at_horizon() && !std::exchange(has_warned_, true)) {
       options_.logger.warn(

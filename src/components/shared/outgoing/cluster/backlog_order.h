@@ -28,7 +28,7 @@ class BacklogOrder {
     std::string id;  // It is the same for the senders of one endpoint on all nodes.
   };
   // A node whose backlog stands still for this long, while the endpoint works here, is passed.
-  static constexpr Duration patience = 1min;
+  static constexpr Duration standstill_timeout = 1min;
 
   // The sender's queued requests wait from now on, until run() has asked the other nodes.
   BacklogOrder(Options options, std::shared_ptr<Sender> sender);

@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(OrderedNode, "a node that stands still is passed, unless the b
   backend->is_down = true;
   start();
   // Time only passes while the order sleeps, so the speed of this machine doesn't matter.
-  const SteadyTime end = clock.steady() + 3 * BacklogOrder::patience;
+  const SteadyTime end = clock.steady() + 3 * BacklogOrder::standstill_timeout;
   while (clock.steady() < end) {
     const size_t before = polls;
     clock.advance(1s);
@@ -129,7 +129,7 @@ TEST_CASE_FIXTURE(OrderedNode, "a node that stands still is passed, unless the b
   CHECK(backend->attempts == 0);
   backend->is_down = false;
   CHECK(eventually(100ms, [&] { return sender->records_pending() == 0; }));
-  CHECK(clock.steady() > end + BacklogOrder::patience / 2);
+  CHECK(clock.steady() > end + BacklogOrder::standstill_timeout / 2);
 }
 
 TEST_CASE_FIXTURE(OrderedNode, "a node that only drops its old requests is passed") {
