@@ -48,7 +48,8 @@ void EndpointObserver::prepare(const outgoing::Transport::Attempt& attempt,
   const queue::RecordInfo& info = attempt.record->header.info;
   if (protocol_of(info) != protocol_) set_protocol(request.headers, protocol_of(info));
   const auto [tenant, body] = open_envelope(attempt.record->payload, info);
-  if (!tenant.empty()) request.headers.set(tenant_header_, std::string(tenant));
+  if (const std::string_view name = tenant.empty() ? attempt.tenant : tenant; !name.empty())
+    request.headers.set(tenant_header_, std::string(name));
   request.body = body;
 }
 

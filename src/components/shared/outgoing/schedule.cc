@@ -62,6 +62,14 @@ bool Schedule::Line::is_down() const {
   return failures >= (is_about_tenant ? 1 : outage_failures_min);
 }
 
+bool Schedule::Line::is_beyond_horizon(const Request& request) const {
+  return request.record.header.appended_at > horizon_ms;
+}
+
+bool Schedule::Line::reaches_horizon() const {
+  return !appended_ms.empty() && appended_ms.rbegin()->second > horizon_ms;
+}
+
 // A request that was overtaken and then failed is also retried alone, to restore the order.
 RequestPointer Schedule::Line::probe() const {
   for (const RequestPointer& request : failed | std::views::values) {
@@ -80,20 +88,23 @@ bool Schedule::have_others_delivered(const Line& line) const {
 }
 
 bool Schedule::wants_more(size_t at_once) const {
+  // No tenant could send the next record.
+  if (!lines_.empty() && !retry_until_ && last_appended_ms_ > horizon_.of_all()) return false;
   size_t waiting = 0;
   size_t parked = 0;
   size_t down = 0;
   bool are_others_fine = true;
   for (const Line& line : lines_ | std::views::values) {
     if (line.failures > 0) ++down;
-    if (!line.is_down() && line.spacing == 0s) {
+    if (!line.is_held_up()) {
       if (!line.ready.empty() || !line.parked.empty() || line.failed.size() >= failed_max)
         return false;
       waiting += line.order.waiting();
       continue;
     }
     parked += line.parked.size();
-    are_others_fine &= line.is_about_tenant || have_others_delivered(line);
+    are_others_fine &= line.is_about_tenant || have_others_delivered(line) ||
+                       (has_tenants_ && line.failures == 0 && line.reaches_horizon());
   }
   return waiting < look_ahead(at_once) && down <= tenants_down_max &&
          parked < (are_others_fine ? parked_max : parked_in_outage_max);
@@ -106,8 +117,14 @@ void Schedule::add(RequestPointer request) {
   request->counts = request->record.header.info.total();
   line.counts = line.counts + request->counts;
   if (!request->source) return void(line.ready.emplace(request->number, request));
-  line.appended_ms.emplace(request->number, request->record.header.appended_at);
-  if (line.is_down() || line.spacing > 0s) request->unload();
+  if (line.size == 1) {
+    line.horizon_ms = retry_until_ ? INT64_MAX : horizon_.of(request->tenant);
+    line.all_deliveries_at_progress = deliveries_;
+  }
+  has_tenants_ |= !request->tenant.empty();
+  last_appended_ms_ = request->record.header.appended_at;
+  line.appended_ms.emplace(request->number, last_appended_ms_);
+  if (line.is_held_up()) request->unload();
   line.parked.push_back(std::move(request));
 }
 
@@ -131,7 +148,8 @@ void Schedule::place(Request& request) {
 Schedule::Next Schedule::earliest_failed(const Line& line, const Request* except) {
   Next next;
   for (const RequestPointer& request : line.failed | std::views::values)
-    if (request.get() != except && request->retry_at_ < next.due)
+    if (request.get() != except && request->retry_at_ < next.due &&
+        !line.is_beyond_horizon(*request))
       next = {request, request->retry_at_};
   return next;
 }
@@ -139,9 +157,10 @@ Schedule::Next Schedule::earliest_failed(const Line& line, const Request* except
 // The returned request may not be due yet.
 Schedule::Next Schedule::next_of(const Line& line, SteadyTime now) const {
   if (line.is_probing || (retry_until_ && now >= *retry_until_ && line.failures > 0)) return {};
-  const RequestPointer fresh = line.ready.empty() ? nullptr : line.ready.begin()->second;
+  RequestPointer fresh = line.ready.empty() ? nullptr : line.ready.begin()->second;
+  if (fresh && line.is_beyond_horizon(*fresh)) fresh = nullptr;
   Next next = earliest_failed(line);
-  if (const RequestPointer probe = line.probe()) {
+  if (const RequestPointer probe = line.probe(); probe && !line.is_beyond_horizon(*probe)) {
     next = {probe, probe->retry_at_};
     RequestPointer witness = fresh;
     if (!witness && !probe->is_ordered && (line.parked.empty() || line.failed.size() >= failed_max))
@@ -287,7 +306,7 @@ void Schedule::note_delivery(const Request& request, SteadyTime now) {
   ++line.deliveries;
   line.presumed_poisoned = 0;
   if (request.retries.has_internal_error()) poison_.note_recovery(now);
-  if (request.source) ++deliveries_;
+  if (request.source) line.all_deliveries_at_progress = ++deliveries_;
   if (request.retries.failures() == 0) failure_share_ *= 1 - share_of_newest_attempt;
   line.spacing =
       scaled(line.spacing, ++line.streak > lifted_streak ? lifted_decline : spacing_decline);
@@ -326,6 +345,7 @@ void Schedule::end_pauses(SteadyTime now) {
 void Schedule::hurry(SteadyTime now, SteadyTime retry_until) {
   retry_until_ = retry_until;
   end_pauses(now);
+  set_horizon(horizon_);
 }
 
 bool Schedule::has_given_up(SteadyTime now) const {
@@ -341,21 +361,30 @@ bool Schedule::is_down(const std::string& tenant) const {
   return line != lines_.end() && line->second.is_down();
 }
 
-std::optional<int64_t> Schedule::oldest_appended_ms() const {
-  std::optional<int64_t> oldest_ms;
-  for (const auto& [tenant, line] : lines_) {
-    const bool fails_alone =
-        (line.is_about_tenant && !tenant.empty()) || have_others_delivered(line);
-    if (line.appended_ms.empty() || (line.is_down() && fails_alone)) continue;
-    oldest_ms = std::min(oldest_ms.value_or(INT64_MAX), line.appended_ms.begin()->second);
-  }
-  return oldest_ms;
+void Schedule::set_horizon(TenantTimes horizon) {
+  horizon_ = std::move(horizon);
+  for (auto& [tenant, line] : lines_)
+    line.horizon_ms = retry_until_ ? INT64_MAX : horizon_.of(tenant);
+}
+
+bool Schedule::is_at_horizon() const {
+  return std::ranges::any_of(lines_ | std::views::values, [](const Line& line) {
+    return !line.appended_ms.empty() && line.appended_ms.begin()->second > line.horizon_ms;
+  });
+}
+
+Backlogs Schedule::backlogs() const {
+  Backlogs all;
+  for (const auto& [tenant, line] : lines_)
+    if (!line.appended_ms.empty())
+      all[tenant] = {line.appended_ms.begin()->second, line.all_deliveries_at_progress};
+  return all;
 }
 
 queue::ReaderStats Schedule::held_up_beside(const std::string& tenant) const {
   queue::ReaderStats sum;
   for (const auto& [name, line] : lines_) {
-    if (!line.is_down() && line.spacing == 0s) continue;
+    if (!line.is_held_up()) continue;
     if (name == tenant) return {};
     sum.pending = sum.pending + line.counts;
     sum.records_pending += line.size;

@@ -12,6 +12,7 @@
 #include <map>
 #include <string>
 
+#include "components/shared/outgoing/cluster/backlogs.h"
 #include "components/shared/outgoing/poison_detector.h"
 #include "components/shared/outgoing/request_order.h"
 
@@ -61,12 +62,15 @@ class Schedule {
   // Tells whether no further request of the schedule will be started before shutdown.
   bool has_given_up(SteadyTime now) const;
   bool is_down(const std::string& tenant) const;
-  // Returns the backlog of the tenants that are down or rate-limited, or zero if `tenant` is one.
+  // Returns the backlog of the tenants that are held up, or zero if `tenant` is one.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
-  // Returns when the oldest request was appended to its log. A tenant that is down by itself
-  // doesn't count.
-  std::optional<int64_t> oldest_appended_ms() const;
+  // Requests that were appended after the horizon of their tenant wait, until hurry() is called.
+  void set_horizon(TenantTimes horizon);
+  const TenantTimes& horizon() const { return horizon_; }
+  // Tells whether all requests of some tenant wait for the horizon.
+  bool is_at_horizon() const;
+  Backlogs backlogs() const;
   uint64_t deliveries() const { return deliveries_; }
   // Returns the waiting requests that are in no log.
   std::vector<RequestPointer> unqueued() const;
@@ -81,8 +85,10 @@ class Schedule {
     RequestOrder order;
     Requests ready;   // These requests may be sent and haven't been tried yet.
     Requests failed;  // These requests wait for a retry.
+    int64_t horizon_ms = INT64_MAX;
     uint64_t deliveries = 0;
-    size_t failures = 0;           // The number of consecutive failures.
+    uint64_t all_deliveries_at_progress = 0;  // It is set at the line's start and each delivery.
+    size_t failures = 0;                      // The number of consecutive failures.
     size_t presumed_poisoned = 0;  // The number of such requests since the last delivery.
     bool is_about_tenant = false;  // The last failure says nothing about other tenants.
     bool is_probing = false;       // A probe or a witness is under way.
@@ -93,6 +99,10 @@ class Schedule {
     size_t streak = 0;      // The deliveries since the last rate limit.
 
     bool is_down() const;
+    bool is_beyond_horizon(const Request& request) const;
+    bool reaches_horizon() const;
+    // Tells whether further requests would have to wait, for the endpoint or for the horizon.
+    bool is_held_up() const { return is_down() || spacing > 0s || reaches_horizon(); }
     // Returns the failed request that all others wait for, or null.
     RequestPointer probe() const;
   };
@@ -110,6 +120,9 @@ class Schedule {
 
   std::map<std::string, Line> lines_;  // The key is the tenant.
   Line unqueued_;  // This line never counts as down, because clients wait for its requests.
+  TenantTimes horizon_;
+  bool has_tenants_ = false;
+  int64_t last_appended_ms_ = INT64_MIN;
   uint64_t last_number_ = 0;
   uint64_t deliveries_ = 0;
   double failure_share_ = 0;  // See Retries::Others.

@@ -61,37 +61,38 @@ void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) 
 
 void Sender::hold() { is_held_ = true; }
 
-void Sender::set_horizon(int64_t appended_ms) {
+void Sender::set_horizon(TenantTimes horizon) {
   const MutexLock lock(mutex_);
-  horizon_ms_ = appended_ms;
+  schedule_.set_horizon(std::move(horizon));
   changed_->notify();
 }
 
-std::optional<int64_t> Sender::oldest_appended_ms() const {
+bool Sender::is_at_horizon() const {
+  const MutexLock lock(mutex_);
+  return schedule_.is_at_horizon();
+}
+
+Backlogs Sender::backlogs() const {
   const uint64_t open = records_pending();
   const MutexLock lock(mutex_);
-  if (const auto oldest_ms = schedule_.oldest_appended_ms()) return oldest_ms;
-  return open > in_schedule_ ? std::optional(last_read_ms_) : std::nullopt;
+  Backlogs all = schedule_.backlogs();
+  if (open > in_schedule_) all[std::nullopt] = {last_read_ms_, schedule_.deliveries()};
+  return all;
 }
 
-uint64_t Sender::deliveries() const {
-  const MutexLock lock(mutex_);
-  return schedule_.deliveries();
-}
-
-// The request names no tenant, so an answer that may be about that shows a working endpoint too.
-Task<bool> Sender::probe(StopToken stop) const {
+Task<Answer> Sender::probe(std::string tenant, StopToken stop) const {
   const auto way = transport();
   queue::Record nothing;
   std::shared_ptr<void> progress;
   try {
-    const Answer answer = co_await way->send(
-        {.record = &nothing, .clock = &options_.clock, .progress = &progress, .is_empty = true},
-        std::move(stop));
-    co_return answer.verdict != Answer::Verdict::try_again || answer.is_about_tenant ||
-        answer.is_internal_error;
+    co_return co_await way->send({.record = &nothing,
+                                  .clock = &options_.clock,
+                                  .progress = &progress,
+                                  .is_empty = true,
+                                  .tenant = tenant},
+                                 std::move(stop));
   } catch (const std::bad_alloc&) {
-    co_return false;
+    co_return Answer{};
   }
 }
 
@@ -149,6 +150,11 @@ size_t Sender::requests_under_way() const {
 bool Sender::is_failing() const {
   const MutexLock lock(mutex_);
   return schedule_.has_failed_request();
+}
+
+bool Sender::is_down(const std::string& tenant) const {
+  const MutexLock lock(mutex_);
+  return schedule_.is_down(tenant);
 }
 
 std::optional<Duration> Sender::answer_time() const {
@@ -211,9 +217,7 @@ SteadyTime Sender::start_ready(const StopToken& stop) {
       if (is_held_ || under_way_ >= concurrency_.limit()) return next.due;
       const SteadyTime due = next.due;
       next = schedule_.next_queued(now);
-      is_at_horizon_ = next.request && next.request->record.header.appended_at > horizon_ms_ &&
-                       attempts_until_ == SteadyTime::max();
-      if (!next.request || is_at_horizon_) return next.request ? due : std::min(due, next.due);
+      if (!next.request) return std::min(due, next.due);
       if (room = find_room(*next.request); !room) return due;
     }
     schedule_.begin(*next.request, now);
@@ -247,7 +251,7 @@ SteadyTime Sender::look_after_health() {
   if (next_look_ && now < *next_look_) return *next_look_;
   const queue::ReaderStats open = stats();
   const bool is_waiting = open.records_pending > 0;
-  if (is_at_horizon_) health_.note_cause("older data of another node has to go first");
+  if (is_at_horizon()) health_.note_cause("older data of another node has to go first");
   if (next_look_)
     health_.look(is_waiting ? std::optional(open.pending[0]) : std::nullopt, *transport());
   next_look_.reset();
@@ -312,7 +316,7 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   ++in_schedule_;
   last_read_ms_ = request->record.header.appended_at;
   schedule_.add(request);
-  const bool is_parked = !request->is_loaded || last_read_ms_ > horizon_ms_;
+  const bool is_parked = !request->is_loaded;
   lock.unlock();
   if (is_parked) source->log->write_borrowed();  // The source needn't wait out the outage.
   return true;
@@ -437,7 +441,7 @@ void Sender::end_run() {
   const Schedule left = std::exchange(schedule_, {});
   unqueued_stats_ = {};
   in_schedule_ = 0;
-  is_at_horizon_ = false;
+  schedule_.set_horizon(left.horizon());
   attempts_until_ = SteadyTime::max();
   lock.unlock();
   for (const RequestPointer& request : left.unqueued()) abandon_unqueued(*request);

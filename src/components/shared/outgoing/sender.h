@@ -56,13 +56,11 @@ class Sender final {
   // Pauses sending from the logs until set_queues(), since their data may be for another endpoint.
   void hold();
   // Queued requests that were appended later wait, until the sender drains. See BacklogOrder.
-  void set_horizon(int64_t appended_ms);
-  bool is_at_horizon() const { return is_at_horizon_; }
-  // See Schedule::oldest_appended_ms(). Returns nothing if no request waits.
-  std::optional<int64_t> oldest_appended_ms() const;
-  uint64_t deliveries() const;
-  // Sends a request without data, and tells whether the endpoint is up.
-  Task<bool> probe(StopToken stop) const;
+  void set_horizon(TenantTimes horizon);
+  bool is_at_horizon() const;
+  Backlogs backlogs() const;
+  // Sends a request without data.
+  Task<Answer> probe(std::string tenant, StopToken stop) const;
   // Tells the sender that its readers were renamed to `key`.
   void set_key(std::string key);
   // Sends a record that is in no log, at once. It is refused if the run ends first.
@@ -93,6 +91,7 @@ class Sender final {
   bool is_stalled() const { return health_.is_stalled(); }
   // Tells whether a request of a log waits for another attempt.
   bool is_failing() const;
+  bool is_down(const std::string& tenant) const;
 
  private:
   using QueuePointer = std::shared_ptr<SentQueue>;
@@ -150,8 +149,6 @@ class Sender final {
   std::shared_ptr<const Transport> transport_ GUARDED_BY(mutex_);
   std::string key_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
-  int64_t horizon_ms_ GUARDED_BY(mutex_) = INT64_MAX;
-  std::atomic<bool> is_at_horizon_ = false;
   int64_t last_read_ms_ GUARDED_BY(mutex_) = 0;  // When the last record that was read was appended.
   std::vector<QueuePointer> queues_ GUARDED_BY(mutex_);
   Schedule schedule_ GUARDED_BY(mutex_);

@@ -136,6 +136,7 @@ class Transport : public RetryPolicy {
     std::function<void()> taken = nullptr;
     // If true, a transport that keeps order sends a request without data for the record's tenant.
     bool is_empty = false;
+    std::string_view tenant = {};  // It replaces the tenant of a record that has none.
     // Returns the destinations that must not get the record, or nothing while a load decides that.
     // It is null for a record that is in no queue.
     std::function<std::optional<std::vector<uint64_t>>()> withheld_from = nullptr;

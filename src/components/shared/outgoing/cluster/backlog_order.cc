@@ -1,10 +1,8 @@
 #include "components/shared/outgoing/cluster/backlog_order.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ranges>
-
-#include <fmt/format.h>
+#include <set>
 
 namespace alloy::outgoing {
 namespace {
@@ -22,21 +20,37 @@ constexpr Duration near_horizon = 1min;
 constexpr Duration pause_min = 20ms;
 constexpr Duration pause_max = 1s;
 constexpr Duration probe_pause = 5s;
+// A backlog that stands still for this long is the reason to look for an outage.
+constexpr Duration probe_after = 10s;
 // Each node asks all others, which costs too much in a larger cluster.
 constexpr size_t nodes_max = 250;
 
-bool read_reply(std::string_view reply, int64_t& oldest_ms, uint64_t& deliveries) {
-  const char* const end = reply.data() + reply.size();
-  const auto first = std::from_chars(reply.data(), end, oldest_ms);
-  return first.ec == std::errc() && first.ptr != end &&
-         std::from_chars(first.ptr + 1, end, deliveries).ec == std::errc();
+Backlogs backlogs_of(const Sender& sender, Clock& clock) {
+  Backlogs all = sender.backlogs();
+  const int64_t newest_ms = to_unix_milliseconds(clock.wall() - backlog_age_min);
+  std::erase_if(all, [=](const auto& entry) { return entry.second.oldest_ms >= newest_ms; });
+  return all;
 }
 
-std::optional<int64_t> backlog_of(const Sender& sender, Clock& clock) {
-  const std::optional<int64_t> oldest_ms = sender.oldest_appended_ms();
-  const bool is_backlog =
-      oldest_ms && *oldest_ms < to_unix_milliseconds(clock.wall() - backlog_age_min);
-  return is_backlog ? oldest_ms : std::nullopt;
+// Returns the times of the backlogs that don't wait for the horizon.
+TenantTimes moving_of(const Backlogs& own, const TenantTimes& horizon) {
+  TenantTimes moving;
+  for (const auto& [tenant, backlog] : own)
+    if (tenant && backlog.oldest_ms <= horizon.of(*tenant)) moving.lower(tenant, backlog.oldest_ms);
+  return moving;
+}
+
+bool is_near(const Backlogs& own, const TenantTimes& horizon) {
+  return std::ranges::any_of(own, [&](const auto& entry) {
+    const auto& [tenant, backlog] = entry;
+    return tenant && horizon.of(*tenant) > backlog.oldest_ms - near_horizon / 1ms;
+  });
+}
+
+TenantTimes closed_horizon() {
+  TenantTimes horizon;
+  horizon.lower(std::nullopt, INT64_MIN);
+  return horizon;
 }
 
 }  // namespace
@@ -45,7 +59,7 @@ BacklogOrder::BacklogOrder(Options options, std::shared_ptr<Sender> sender)
     : options_(std::move(options)), sender_(std::move(sender)) {
   // Nothing tells which changes the requests of an earlier process have seen.
   changes_.push_back({INT64_MIN, to_unix_milliseconds(options_.clock.wall() + handover_max)});
-  sender_->set_horizon(INT64_MIN);
+  sender_->set_horizon(closed_horizon());
   following_ = options_.cluster.subscribe([this] { note_change(); });
 }
 
@@ -63,100 +77,123 @@ Task<> BacklogOrder::run(std::shared_ptr<BacklogOrder> self, StopToken stop) {
   const Options& options = self->options_;
   self->replying_ =
       options.poll.reply(options.id, [&sender = *self->sender_, &clock = options.clock] {
-        const std::optional<int64_t> oldest_ms = backlog_of(sender, clock);
-        return oldest_ms ? fmt::format("{} {}", *oldest_ms, sender.deliveries()) : "";
+        return write_backlogs(backlogs_of(sender, clock));
       });
   // Until then, the other nodes may just not have been found.
   while (options.cluster.view()->ring.names().empty())
     if (co_await options.clock.sleep(pause_min, stop) == Wake::stopped) co_return;
-  std::optional<int64_t> horizon_ms;
+  TenantTimes horizon = closed_horizon();
   Duration pause = pause_min;
   while (!stop.stop_requested()) {
-    const std::optional<int64_t> own_ms = backlog_of(*self->sender_, options.clock);
+    const Backlogs own = backlogs_of(*self->sender_, options.clock);
+    const auto is_awaited = [&](const auto& peer) { return self->is_awaited(peer.second); };
     // Without backlogs, a node asks only once for each change.
-    if (self->must_ask_.exchange(false) || own_ms || self->oldest_of_peers())
-      co_await self->ask_peers(own_ms);
-    const auto former_ms = std::exchange(horizon_ms, self->find_horizon(own_ms));
-    self->sender_->set_horizon(horizon_ms.value_or(INT64_MAX));
-    if (!horizon_ms) {
+    if (self->must_ask_.exchange(false) || !own.empty() ||
+        std::ranges::any_of(self->peers_, is_awaited))
+      co_await self->ask_peers(moving_of(own, horizon));
+    const std::optional<TenantTimes> found = self->find_horizon(own);
+    const TenantTimes former = std::exchange(horizon, found.value_or(TenantTimes()));
+    self->sender_->set_horizon(horizon);
+    if (!found) {
       co_await self->changed_.wait(stop);
       continue;
     }
-    const bool is_in_step =
-        horizon_ms != former_ms && own_ms && *horizon_ms > *own_ms - near_horizon / 1ms;
+    const bool is_in_step = horizon != former && is_near(own, horizon);
     pause = is_in_step ? pause_min : std::min(2 * pause, pause_max);
     co_await options.clock.sleep(pause, stop);
     co_await self->excuse_peers_in_outage(stop);
   }
 }
 
-Task<> BacklogOrder::ask_peers(std::optional<int64_t> own_oldest_ms) {
+Task<> BacklogOrder::ask_peers(TenantTimes moving) {
   if (options_.cluster.view()->ring.names().size() > nodes_max) co_return peers_.clear();
   const ClusterPoll::Replies replies = co_await options_.poll.ask_all(options_.id);
   const SteadyTime now = options_.clock.steady();
-  const std::map<std::string, PeerBacklog> former = std::exchange(peers_, {});
-  // The time of the oldest backlog that has moved since the last poll.
-  int64_t moving_ms = sender_->is_at_horizon() ? INT64_MAX : own_oldest_ms.value_or(INT64_MAX);
-  for (const auto& [node, reply] : replies) {
-    const auto known = former.find(node);
-    PeerBacklog backlog{.unchanged_since = now};
-    // A member that doesn't answer keeps its last backlog.
-    if (!reply && reply.error().kind() != ErrorKind::not_found && known != former.end())
-      peers_.insert(*known);
-    if (!reply || !read_reply(*reply, backlog.oldest_ms, backlog.deliveries)) continue;
-    // A backlog that only loses its oldest requests to a limit doesn't move.
-    if (known != former.end() && (backlog.oldest_ms == known->second.oldest_ms ||
-                                  backlog.deliveries == known->second.deliveries)) {
-      backlog.unchanged_since = known->second.unchanged_since;
-    } else {
-      moving_ms = std::min(moving_ms, backlog.oldest_ms);
-    }
-    peers_.emplace(node, backlog);
+  const std::map<PeerBacklog, Progress> former = std::exchange(peers_, {});
+  // A member that doesn't answer keeps its last backlogs.
+  for (const auto& known : former) {
+    const auto reply = replies.find(known.first.node);
+    if (reply != replies.end() && !reply->second &&
+        reply->second.error().kind() != ErrorKind::not_found)
+      peers_.insert(known);
   }
-  // A node with a newer backlog may be waiting for that one too.
-  for (PeerBacklog& backlog : peers_ | std::views::values)
-    if (backlog.oldest_ms > moving_ms) backlog.unchanged_since = now;
+  for (const auto& [node, reply] : replies) {
+    if (!reply) continue;
+    for (const auto& [tenant, backlog] : read_backlogs(*reply)) {
+      const auto known = former.find({tenant, node});
+      // A backlog that only loses its oldest requests to a limit doesn't move.
+      const bool stands_still =
+          known != former.end() && (backlog.oldest_ms == known->second.backlog.oldest_ms ||
+                                    backlog.deliveries == known->second.backlog.deliveries);
+      if (!stands_still) moving.lower(tenant, backlog.oldest_ms);
+      peers_[{tenant, node}] = {backlog, stands_still ? known->second.unchanged_since : now};
+    }
+  }
+  // A node with a newer backlog may be waiting for one that moves.
+  for (auto& [peer, progress] : peers_)
+    if (progress.backlog.oldest_ms > (peer.tenant ? moving.of(*peer.tenant) : moving.earliest()))
+      progress.unchanged_since = now;
 }
 
 // A sender that waits sends nothing that could fail, so an empty request looks for the outage.
 Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
-  if (peers_.empty() || options_.clock.steady() < next_probe_) co_return;
+  if (options_.clock.steady() < next_probe_) co_return;
   next_probe_ = options_.clock.steady() + probe_pause;
-  bool is_down = sender_->is_failing() && sender_->is_stalled();
-  if (sender_->is_at_horizon()) is_down = !co_await sender_->probe(std::move(stop));
-  if (!is_down) co_return;
-  for (PeerBacklog& backlog : peers_ | std::views::values)
-    backlog.unchanged_since = options_.clock.steady();
+  std::set<std::optional<std::string>> standing;
+  for (const auto& [peer, progress] : peers_)
+    if (options_.clock.steady() - progress.unchanged_since >= probe_after)
+      standing.insert(peer.tenant);
+  if (standing.empty()) co_return;
+  const Backlogs own = backlogs_of(*sender_, options_.clock);
+  std::set<std::optional<std::string>> refused;
+  bool is_any_taken = false;
+  bool is_all_down = false;
+  for (const std::optional<std::string>& tenant : own | std::views::keys) {
+    if (!tenant || !(standing.contains(tenant) || standing.contains(std::nullopt))) continue;
+    // A rate limit may let an empty request through, so the sender's own requests count first.
+    Answer answer{.is_about_tenant = true};
+    if (!sender_->is_down(*tenant)) answer = co_await sender_->probe(*tenant, stop);
+    const bool is_taken = answer.verdict != Answer::Verdict::try_again || answer.is_internal_error;
+    is_any_taken |= is_taken;
+    if (!is_taken) refused.insert(tenant);
+    is_all_down = !is_any_taken && !answer.is_about_tenant;
+    if (is_all_down) break;
+  }
+  if (!refused.empty() && !is_any_taken) refused.insert(std::nullopt);
+  for (auto& [peer, progress] : peers_)
+    if (is_all_down || refused.contains(peer.tenant))
+      progress.unchanged_since = options_.clock.steady();
 }
 
-std::optional<int64_t> BacklogOrder::oldest_of_peers() {
-  std::optional<int64_t> oldest_ms;
-  for (const auto& [node, backlog] : peers_) {
-    if (options_.clock.steady() - backlog.unchanged_since < standstill_timeout) {
-      oldest_ms = std::min(oldest_ms.value_or(INT64_MAX), backlog.oldest_ms);
+bool BacklogOrder::is_awaited(const Progress& progress) const {
+  return options_.clock.steady() - progress.unchanged_since < standstill_timeout;
+}
+
+std::optional<TenantTimes> BacklogOrder::find_horizon(const Backlogs& own) {
+  const int64_t now_ms = to_unix_milliseconds(options_.clock.wall());
+  int64_t sent_until_ms = now_ms;
+  for (const Backlog& backlog : own | std::views::values)
+    sent_until_ms = std::min(sent_until_ms, backlog.oldest_ms);
+  TenantTimes horizon;
+  const MutexLock lock(mutex_);
+  for (const auto& [peer, progress] : peers_) {
+    const int64_t theirs_ms = std::min(progress.backlog.oldest_ms, now_ms);
+    const auto change = std::ranges::lower_bound(changes_, theirs_ms, {}, &Change::until_ms);
+    if (change == changes_.end()) continue;
+    if (is_awaited(progress)) {
+      sent_until_ms = std::min(sent_until_ms, theirs_ms);
+      horizon.lower(peer.tenant, std::max(change->from_ms, theirs_ms + lead_max / 1ms));
     } else if (sender_->is_at_horizon() && !std::exchange(has_warned_, true)) {
       options_.logger.warn(
           "another node doesn't get its older data through, which the backend may now refuse",
-          {{"peer", node}});
+          {{"peer", peer.node}});
     }
   }
-  return oldest_ms;
-}
-
-std::optional<int64_t> BacklogOrder::find_horizon(std::optional<int64_t> own_oldest_ms) {
-  const int64_t now_ms = to_unix_milliseconds(options_.clock.wall());
-  const std::optional<int64_t> theirs_ms = oldest_of_peers();
-  const int64_t sent_until_ms =
-      std::min(own_oldest_ms.value_or(now_ms), theirs_ms.value_or(now_ms));
-  const MutexLock lock(mutex_);
   while (!changes_.empty() && changes_.front().until_ms < sent_until_ms) changes_.pop_front();
-  if (changes_.empty()) {
-    peers_.clear();
-    has_warned_ = false;
-    return std::nullopt;
-  }
-  if (!theirs_ms) return INT64_MAX;
-  return std::max(changes_.front().from_ms, std::min(*theirs_ms, now_ms) + lead_max / 1ms);
+  if (!changes_.empty()) return horizon;
+  peers_.clear();
+  has_warned_ = false;
+  return std::nullopt;
 }
 
 }  // namespace alloy::outgoing

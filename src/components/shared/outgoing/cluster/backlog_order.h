@@ -3,7 +3,7 @@
 // When work moves during an outage, the older samples of a series wait on one node and the newer
 // ones on another. Backends refuse the older ones if they come second. So what a sender has queued
 // since a change of the cluster waits while another node has something older from before or around
-// that change. The oldest request of the cluster never waits.
+// that change. Each tenant is ordered by itself, and its oldest request never waits.
 #pragma once
 
 #include <atomic>
@@ -44,17 +44,23 @@ class BacklogOrder {
     int64_t until_ms = 0;
   };
   struct PeerBacklog {
-    int64_t oldest_ms = 0;
-    uint64_t deliveries = 0;
+    std::optional<std::string> tenant;
+    std::string node;
+
+    auto operator<=>(const PeerBacklog&) const = default;
+  };
+  struct Progress {
+    Backlog backlog;
     SteadyTime unchanged_since;
   };
 
   void note_change();
-  Task<> ask_peers(std::optional<int64_t> own_oldest_ms);
+  // `moving` has the times of this node's backlogs that don't wait.
+  Task<> ask_peers(TenantTimes moving);
   Task<> excuse_peers_in_outage(StopToken stop);
-  std::optional<int64_t> oldest_of_peers();
-  // Returns the time until which requests may be sent, or nothing if no change matters any more.
-  std::optional<int64_t> find_horizon(std::optional<int64_t> own_oldest_ms);
+  bool is_awaited(const Progress& progress) const;
+  // Returns the times until which requests may be sent, or nothing if no change matters any more.
+  std::optional<TenantTimes> find_horizon(const Backlogs& own);
 
   const Options options_;
   const std::shared_ptr<Sender> sender_;
@@ -63,7 +69,7 @@ class BacklogOrder {
   Mutex mutex_;
   std::deque<Change> changes_ GUARDED_BY(mutex_);
   // Only run() uses the following members.
-  std::map<std::string, PeerBacklog> peers_;
+  std::map<PeerBacklog, Progress> peers_;
   bool has_warned_ = false;
   SteadyTime next_probe_ = SteadyTime::min();
   Cluster::Subscription replying_;

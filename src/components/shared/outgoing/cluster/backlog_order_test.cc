@@ -16,15 +16,22 @@ class CountingBackend final : public Transport, private SendObserver {
  public:
   Task<Answer> send(Attempt attempt, StopToken) const override {
     ++(attempt.is_empty ? probes : attempts);
-    co_return is_down ? answer_for_status(503) : Answer{Answer::Verdict::delivered};
+    if (is_down) co_return answer_for_status(503);
+    const bool is_b = (attempt.is_empty ? attempt.tenant : tenant(*attempt.record)) == "b";
+    if (is_b && refuses_b) co_return answer_for_status(403);
+    co_return Answer{Answer::Verdict::delivered};
   }
   SendObserver& listener() const override { return *observer_; }
 
   std::atomic<bool> is_down = false;
+  std::atomic<bool> refuses_b = false;
   mutable std::atomic<size_t> attempts = 0;
   mutable std::atomic<size_t> probes = 0;
 
  private:
+  std::string tenant(const queue::Record& record) const override {
+    return record.payload.size() == 1 ? std::string(record.payload) : "";
+  }
   void on_attempt(const queue::Record&, int, double) override {}
   void on_sent(const queue::Record&) override {}
   void on_refused(const queue::Record&, const Answer&) override {}
@@ -59,10 +66,9 @@ class OrderedNode : public Cluster, public ClusterPoll {
   Subscription reply(std::string, Reply) override { return {}; }
   Task<Replies> ask_all(std::string) override {
     ++polls;
-    const int64_t oldest_ms = other_oldest_ms;
-    const std::string deliveries = std::to_string(does_other_deliver ? polls.load() : 0);
+    const Backlog backlog{other_oldest_ms, does_other_deliver ? polls.load() : 0};
     co_return Replies{
-        {"there", oldest_ms != 0 ? std::to_string(oldest_ms) + " " + deliveries : ""}};
+        {"there", backlog.oldest_ms != 0 ? write_backlogs({{other_tenant, backlog}}) : ""}};
   }
 
   void start() {
@@ -70,6 +76,15 @@ class OrderedNode : public Cluster, public ClusterPoll {
     tasks.spawn(BacklogOrder::run(order, stop.get_token()));
   }
   int64_t now_ms() const { return to_unix_milliseconds(clock.wall()); }
+  int64_t oldest_ms() const { return sender->backlogs()[""].oldest_ms; }
+  // Time only passes while the order sleeps, so the speed of this machine doesn't matter.
+  void pass(Duration time) {
+    for (const SteadyTime end = clock.steady() + time; clock.steady() < end;) {
+      const size_t before = polls;
+      clock.advance(1s);
+      REQUIRE(eventually(1ms, [&] { return polls > before; }));
+    }
+  }
   bool eventually(Duration step, const std::function<bool()>& condition) {
     for (int i = 0; i < 50'000 && !condition(); ++i) {
       clock.advance(step);
@@ -88,6 +103,7 @@ class OrderedNode : public Cluster, public ClusterPoll {
       std::make_shared<Sender>(Sender::Options{.clock = clock, .executor = executor.any()}, "e");
   std::function<void()> change;
   std::shared_ptr<BacklogOrder> order;
+  std::optional<std::string> other_tenant = "";
   std::atomic<int64_t> other_oldest_ms = 0;
   std::atomic<bool> does_other_deliver = true;
   std::atomic<size_t> polls = 0;
@@ -107,7 +123,7 @@ TEST_CASE_FIXTURE(OrderedNode, "a request waits until the older ones of another 
   REQUIRE(eventually(0s, [&] { return polls > 0 && sender->is_at_horizon(); }));
   CHECK(backend->attempts == 0);
   other_oldest_ms = begin_ms + 15'000;
-  REQUIRE(eventually(1ms, [&] { return sender->oldest_appended_ms() == begin_ms + 20'000; }));
+  REQUIRE(eventually(1ms, [&] { return oldest_ms() == begin_ms + 20'000; }));
   CHECK(backend->attempts == 1);
   other_oldest_ms = 0;
   CHECK(eventually(1ms, [&] { return sender->records_pending() == 0; }));
@@ -118,18 +134,53 @@ TEST_CASE_FIXTURE(OrderedNode, "a node that stands still is passed, unless the b
   log->append({}, "record");
   backend->is_down = true;
   start();
-  // Time only passes while the order sleeps, so the speed of this machine doesn't matter.
-  const SteadyTime end = clock.steady() + 3 * BacklogOrder::standstill_timeout;
-  while (clock.steady() < end) {
-    const size_t before = polls;
-    clock.advance(1s);
-    REQUIRE(eventually(1ms, [&] { return polls > before; }));
-  }
+  pass(3 * BacklogOrder::standstill_timeout);
+  const SteadyTime end = clock.steady();
   CHECK(backend->probes > 0);
   CHECK(backend->attempts == 0);
   backend->is_down = false;
   CHECK(eventually(100ms, [&] { return sender->records_pending() == 0; }));
   CHECK(clock.steady() > end + BacklogOrder::standstill_timeout / 2);
+}
+
+TEST_CASE_FIXTURE(OrderedNode, "a tenant that is refused waits for its backlog, and alone") {
+  other_tenant = "b";
+  other_oldest_ms = now_ms() - 10'000;
+  backend->refuses_b = true;
+  for (int i = 0; i < 200; ++i) log->append({}, i % 2 == 0 ? "b" : "a");
+  start();
+  REQUIRE(eventually(1ms, [&] { return sender->records_pending() == 100; }));
+  pass(3 * BacklogOrder::standstill_timeout);
+  CHECK(backend->attempts == 100);
+  CHECK(sender->held_up_beside("a").records_pending == 100);
+  backend->refuses_b = false;
+  pass(BacklogOrder::standstill_timeout / 2);
+  CHECK(backend->attempts == 100);
+  other_oldest_ms = 0;
+  CHECK(eventually(1ms, [&] { return sender->records_pending() == 0; }));
+}
+
+TEST_CASE_FIXTURE(OrderedNode, "every tenant waits for records that another node hasn't read") {
+  other_tenant = std::nullopt;
+  other_oldest_ms = now_ms() - 10'000;
+  log->append({}, "a");
+  log->append({}, "b");
+  start();
+  pass(10s);
+  CHECK(backend->attempts == 0);
+  other_oldest_ms = 0;
+  CHECK(eventually(1ms, [&] { return sender->records_pending() == 0; }));
+}
+
+TEST_CASE("backlogs travel as text, and a line for all tenants stands for the newer ones") {
+  const Backlogs few = {{"", {5, 1}}, {"a b", {-3, 2}}, {std::nullopt, {7, 3}}};
+  CHECK(read_backlogs(write_backlogs(few)) == few);
+  Backlogs many;
+  for (int i = 0; i < 2'000; ++i) many[std::to_string(i)] = {i, 0};
+  const Backlogs told = read_backlogs(write_backlogs(many));
+  CHECK(told.size() < 1'000);
+  CHECK(told.at(std::nullopt).oldest_ms == std::ssize(told) - 1);
+  CHECK(read_backlogs("1 2\nx 2 *\n1 -2 *\n1 2 ?\n\n").empty());
 }
 
 TEST_CASE_FIXTURE(OrderedNode, "a node that only drops its old requests is passed") {
@@ -177,8 +228,7 @@ TEST_CASE_FIXTURE(OrderedNode, "only requests from after a change of the cluster
   const int64_t after_ms = now_ms();
   REQUIRE(eventually(1ms, [&] { return polls > 2; }));
   backend->is_down = false;
-  CHECK(eventually(
-      1ms, [&] { return sender->is_at_horizon() && sender->oldest_appended_ms() == after_ms; }));
+  CHECK(eventually(1ms, [&] { return sender->is_at_horizon() && oldest_ms() == after_ms; }));
 }
 
 }  // namespace alloy::outgoing
