@@ -8,6 +8,7 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/linux/crash_note.h"
+#include "base/memory/large_work_turn.h"
 #include "base/memory/memory_share.h"
 #include "components/shared/outgoing/halving_note.h"
 #include "components/shared/outgoing/http_destination.h"
@@ -153,6 +154,15 @@ void Sender::find_order_keys(Request& request) {
 }
 
 Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
+  LargeWorkTurn turn;
+  const queue::RecordHeader& header = request->record.header;
+  // Another component as the endpoint may need the turn itself.
+  if (options_.gate == nullptr &&
+      LargeWorkTurn::is_needed(options_.memory,
+                               std::max(header.payload_bytes, header.info.unpacked_bytes))) {
+    while (!turn.try_take() && co_await sleep_for(held_poll, stop) != Wake::stopped)
+      if (!request->record.memory) request->unload();
+  }
   HandoverGate::Pass pass;  // It lasts until the log knows the outcome.
   Task<Outcome> sending = send_parts(request, &pass, stop);
   // A record that is set aside is settled without a pause, in which other work could end the

@@ -156,7 +156,7 @@ Result<std::string> TelemetryFiles::record_of(otlp::Signal signal, std::string_v
   std::string content;
   if (arguments_.format == "json") {
     wire::append_otlp_json(signal, encoded, content);
-    if (arguments_.compression.empty()) return content + "\n";
+    if (arguments_.compression.empty()) return std::move(content) + "\n";
   } else {
     content = encoded;
   }
@@ -167,8 +167,8 @@ Result<std::string> TelemetryFiles::record_of(otlp::Signal signal, std::string_v
   }
   auto size = static_cast<uint32_t>(content.size());
   if constexpr (std::endian::native == std::endian::little) size = std::byteswap(size);
-  std::string record(reinterpret_cast<const char*>(&size), sizeof size);
-  return record + content;
+  content.insert(0, reinterpret_cast<const char*>(&size), sizeof size);
+  return content;
 }
 
 Result<> TelemetryFiles::write_to(const std::string& path, otlp::Signal signal,

@@ -4,7 +4,8 @@
 #include <ranges>
 
 #include "base/clock.h"
-#include "base/memory/memory_limit.h"
+#include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_share.h"
 #include "components/otelcol/shared/exporting/resource_groups.h"
 #include "signals/otlp/batch_cost.h"
 
@@ -25,6 +26,21 @@ size_t present_piece_bytes(const OutputLimits& limits) {
   const uint64_t limit = program_memory_limit();
   const bool is_short = limit > 0 && resident_bytes() > limit / 2;
   return is_short ? limits.piece_bytes / shrinking : limits.piece_bytes;
+}
+
+// A sender needs the item, its text and the request with that text at the same time.
+size_t bytes_for_item(const OutputLimits& limits, size_t encoded_bytes) {
+  const size_t share =
+      bytes_of_share({.parts = 4, .bytes_max = limits.bytes_for_whole(encoded_bytes)});
+  return std::max(share, limits.piece_bytes);
+}
+
+// A writer makes a whole text before it charges for it, and a text doubles its memory to grow.
+uint64_t ceiling_for(size_t bytes_max) {
+  constexpr uint64_t decoding_bytes = 16 << 20;
+  return program_memory_limit() == 0
+             ? UINT64_MAX
+             : std::max<uint64_t>(program_memory_limit() / 2, 2 * bytes_max) + decoding_bytes;
 }
 
 }  // namespace
@@ -107,7 +123,7 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(ExportRequest piece, Cutti
   const auto writing = share_of(claimed);
   // The backend would get something twice if a piece were cut after it has got parts of it.
   const bool has_begun = *piece.parts_sent > 0 || !piece.left_out->done_parts.empty();
-  const size_t bytes_max = piece.items <= 1 ? limits_.bytes_for_whole(piece.encoded.size())
+  const size_t bytes_max = piece.items <= 1 ? bytes_for_item(limits_, piece.encoded.size())
                            : has_begun      ? limits_.piece_bytes
                                             : present_piece_bytes(limits_);
   const size_t least =
@@ -116,10 +132,11 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(ExportRequest piece, Cutti
           : 0;
   if (least > bytes_max) co_return Written{.bytes = least};
   OutputBudget budget(bytes_max);
-  Sending sending = writer_->write(piece, budget, stop);
-  if (budget.is_exceeded()) co_return Written{.bytes = least};
+  Result<Sending> sending =
+      under_ceiling(ceiling_for(bytes_max), [&] { return writer_->write(piece, budget, stop); });
+  if (!sending || budget.is_exceeded()) co_return Written{.bytes = least};
   bytes_under_way_ += budget.taken();
-  co_return Written{std::move(sending), std::max(least, budget.taken()), share_of(budget.taken())};
+  co_return Written{*std::move(sending), std::max(least, budget.taken()), share_of(budget.taken())};
 }
 
 Sending PiecewiseSender::send(ExportRequest request, StopToken stop) {

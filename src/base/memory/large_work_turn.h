@@ -1,0 +1,45 @@
+// Keeps senders from working on very large requests at the same moment. One that can't be cut, such
+// as a single log record, takes several times its size in each exporter that gets it.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+#include "base/clock.h"
+#include "base/memory/memory_budget.h"
+
+namespace alloy {
+
+// Unlike a MemoryTurn, it blocks no thread and may live across a co_await.
+class LargeWorkTurn {
+ public:
+  // A turn expires, so that nobody waits long for the backend of another sender.
+  static constexpr Duration length_max = 3s;
+
+  LargeWorkTurn() = default;
+  ~LargeWorkTurn() { taken_until_.compare_exchange_strong(own_until_, SteadyTime::min()); }
+  LargeWorkTurn(const LargeWorkTurn&) = delete;
+  LargeWorkTurn& operator=(const LargeWorkTurn&) = delete;
+
+  // The budget is null without a limit.
+  static bool is_needed(const MemoryBudget* memory, uint64_t request_bytes) {
+    constexpr uint64_t request_bytes_min = 4 << 20;
+    return memory != nullptr && memory->limit() > 0 &&
+           request_bytes > std::max(memory->limit() / 32, request_bytes_min);
+  }
+  // Returns false while another one has the turn.
+  [[nodiscard]] bool try_take() {
+    const SteadyTime now = real_clock().steady();
+    SteadyTime until = taken_until_;
+    if (until > now || !taken_until_.compare_exchange_strong(until, now + length_max)) return false;
+    own_until_ = now + length_max;
+    return true;
+  }
+
+ private:
+  static inline std::atomic<SteadyTime> taken_until_ = SteadyTime::min();
+  SteadyTime own_until_ = SteadyTime::max();
+};
+
+}  // namespace alloy
