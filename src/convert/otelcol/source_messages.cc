@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/ascii.h"
 #include "base/text.h"
 #include "convert/otelcol/sources.h"
 
@@ -46,6 +47,10 @@ bool is_excerpt(std::string_view quoted, size_t line, const Replacement& of,
   if (quoted.starts_with('[') && is_open_class_of(std::string(value), std::string(quoted)))
     return true;
   if (is_line_of(value, quoted)) return true;
+  // Some settings ignore case, and their errors quote what they have compared.
+  if (quoted.size() == value.size() && quoted == ascii::lower(value) &&
+      !shown_texts.contains(quoted))
+    return true;
   return !value.starts_with('{') && !(value.starts_with('[') && value.ends_with(']')) &&
          !value.contains('\n') &&
          (value.contains(quoted) || (quoted.contains('\\') && quote(value).contains(quoted))) &&
