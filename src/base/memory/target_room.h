@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "base/duration.h"
+#include "base/clock.h"
 #include "base/memory/memory_limit.h"
 
 namespace alloy {
@@ -42,6 +42,23 @@ class TargetRoom {
     return waiting_ > 0 && free_beside(present) >= std::min(waiting_, 1 + present / 32);
   }
 
+  // Runs `pass` if that is worth it, and otherwise `count_missed` once in each `interval`. Returns
+  // the time of the next call.
+  template <class Pass, class Count>
+  SteadyTime look_after_waiting(const Clock& clock, size_t present, Duration interval, Pass pass,
+                                Count count_missed) {
+    if (waiting_ == 0) return SteadyTime::max();
+    const SteadyTime now = clock.steady();
+    if (now < next_pass_) return next_pass_;
+    if (is_worth_a_pass(present)) {
+      pass();
+    } else if (now >= next_count_) {
+      next_count_ = now + interval;
+      count_missed(waiting_);
+    }
+    return next_pass_ = clock.steady() + pass_pause;
+  }
+
  private:
   // A few targets are never the cause of a shortage, nor are those that replace others. Beyond
   // them, a pass takes only half of what is free, since other components see the same memory.
@@ -58,6 +75,8 @@ class TargetRoom {
   size_t most_ = 0;  // The largest number of targets that it has had.
   size_t free_ = 0;
   size_t waiting_ = 0;
+  SteadyTime next_pass_{};
+  SteadyTime next_count_{};
 };
 
 }  // namespace alloy

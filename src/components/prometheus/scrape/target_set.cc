@@ -204,19 +204,17 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
 
 // Returns the time of the next call.
 SteadyTime TargetSet::look_after_waiting() {
-  const SteadyTime now = environment_.clock.steady();
   if (!unfinished_) return SteadyTime::max();
-  if (now < next_pass_) return next_pass_;
-  if (room_.is_worth_a_pass(size())) {
+  const Duration interval = unfinished_->defaults.interval;
+  const auto pass = [this] {
     const auto last = std::move(unfinished_);
     update(last->targets, last->terms, last->defaults, last->settings, last->target_limit, {});
-  } else if (now >= next_count_) {
-    const Duration interval = unfinished_->defaults.interval;
-    next_count_ = now + interval;
-    environment_.metrics.count_shed(ShedReason::memory, room_.waiting());
-    shed_.count(ShedReason::memory, interval, room_.waiting());
-  }
-  return next_pass_ = environment_.clock.steady() + TargetRoom::pass_pause;
+  };
+  const auto count_missed = [&](size_t missed) {
+    environment_.metrics.count_shed(ShedReason::memory, missed);
+    shed_.count(ShedReason::memory, interval, missed);
+  };
+  return room_.look_after_waiting(environment_.clock, size(), interval, pass, count_missed);
 }
 
 void TargetSet::silence_former_targets() {

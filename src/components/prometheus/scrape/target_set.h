@@ -110,8 +110,6 @@ class TargetSet final : private ScrapeSource {
   bool is_running_ = false;
   TargetRoom room_{target_bytes};
   std::unique_ptr<const Unfinished> unfinished_;
-  SteadyTime next_pass_{};
-  SteadyTime next_count_{};  // When the scrapes of waiting targets count as left out again.
   std::multimap<SteadyTime, TargetLoop*> due_;  // All but those whose turn it is.
   std::map<const TargetLoop*, std::unique_ptr<TargetLoop>> ending_;
 

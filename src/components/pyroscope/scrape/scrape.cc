@@ -78,8 +78,6 @@ class Scrape final : public ComponentWith<Arguments> {
   ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
   static constexpr size_t loop_bytes = 4 << 10;
   TargetRoom room_{loop_bytes};
-  SteadyTime next_pass_{};
-  SteadyTime next_count_{};  // When the scrapes of waiting targets count as left out again.
   std::atomic<bool> is_clustered_ = false;
   Cluster::Subscription offer_;
   // Both exist while it runs. They come last, so that they go before what they call.
@@ -167,16 +165,10 @@ void Scrape::distribute() {
 
 // Returns the time of the next call.
 SteadyTime Scrape::look_after_waiting() {
-  if (room_.waiting() == 0) return SteadyTime::max();
-  const SteadyTime now = clock().steady();
-  if (now < next_pass_) return next_pass_;
-  if (room_.is_worth_a_pass(loops_.size())) {
-    distribute();
-  } else if (now >= next_count_) {
-    next_count_ = now + settings_->interval;
-    count_skipped_scrapes(options().metrics, shed_, settings_->interval, room_.waiting());
-  }
-  return next_pass_ = clock().steady() + TargetRoom::pass_pause;
+  const Duration interval = settings_->interval;
+  return room_.look_after_waiting(
+      clock(), loops_.size(), interval, [this] { distribute(); },
+      [&](size_t missed) { count_skipped_scrapes(options().metrics, shed_, interval, missed); });
 }
 
 Task<> Scrape::run(StopToken stop) {
