@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "base/text.h"
+#include "components/prometheus/scrape/report_metrics.h"
 #include "components/prometheus/shared/exemplar_labels.h"
 #include "wire/float_text.h"
 #include "wire/remote_write.h"
@@ -23,6 +24,9 @@ constexpr int64_t ahead_max_ms = 10 * 60 * 1000;
 
 // Memory is looked at when so many new series have come.
 constexpr uint32_t checked_every = 256;
+
+// A receiver keeps about this much for each series whose metadata it is told.
+constexpr size_t kept_metadata_bytes = 24;
 
 // A longer unit is ignored, because each series may get it as a label.
 constexpr size_t unit_bytes_max = 1 << 10;
@@ -95,6 +99,8 @@ Result<> Ingest::read(std::string_view body, wire::TextFormat format, int64_t ti
   add_zeros(scratch);
   cache_.commit(scratch.ended);
   mark_ended(time_ms, scratch);
+  // A list that grows has its former copy beside it. The reports of the scrape follow later.
+  scratch.metadata.reserve(scratch.described.size() + std::size(report_metrics));
   for (const auto& [series, place] : scratch.described) {
     scratch.metadata.push_back({series, families_.metadata(place)});
   }
@@ -121,9 +127,13 @@ void Ingest::mark_ended(int64_t time_ms, IngestScratch& scratch) {
   }
 }
 
-bool Ingest::lacks_memory() {
-  return memory_ != nullptr && ++unchecked_ % checked_every == 0 &&
-         memory_->is_at_least(MemoryLevel::over);
+bool Ingest::lacks_memory(const IngestScratch& scratch) {
+  if (memory_ == nullptr || ++unchecked_ % checked_every != 0) return false;
+  // Metadata only takes its memory once the page is read, here and in the receivers.
+  const size_t told = std::max(scratch.described.size(), scratch.metadata.capacity());
+  const size_t bytes_to_come = (told - scratch.metadata.capacity()) * sizeof(SeriesMetadata) +
+                               scratch.described.size() * kept_metadata_bytes;
+  return memory_->is_at_least(MemoryLevel::over) || memory_->room() < bytes_to_come;
 }
 
 void Ingest::forget_all() {
@@ -257,7 +267,7 @@ Result<SeriesCache::Entry*> Ingest::read_new(const Line& line, IngestScratch& sc
     if (entry->is_duplicate) TRY(count_surplus_line(counts));
     return entry;
   }
-  if (lacks_memory()) {
+  if (lacks_memory(scratch)) {
     counts.lacks_memory = true;
     return fail("not enough memory", ErrorKind::full);
   }

@@ -182,7 +182,7 @@ class Ingest {
   static Result<> count_surplus_line(IngestCounts& counts);
   static Result<> settle_repeated_names(std::vector<Label>& labels);
   Result<> check_labels(std::span<const Label> labels, IngestCounts& counts) const;
-  bool lacks_memory();
+  bool lacks_memory(const IngestScratch& scratch);
   void mark_ended(int64_t time_ms, IngestScratch& scratch);
   void end_all(int64_t time_ms, IngestScratch& scratch);
 

@@ -26,7 +26,7 @@ uint64_t hash_of_point(const Series& series, const SeriesStore& store) {
 
 // The last sample that describes the resource, and each scope, of each target. The staleness marker
 // of a former description doesn't replace one.
-using Origins = std::map<TargetKey, std::map<ScopeKey, Sample>>;
+using Origins = std::map<TargetKey, std::map<ScopeKey, uint32_t>>;
 
 TargetKey target_of(const Series& series, const SeriesStore& store) {
   return {store.label(series, "job"), store.label(series, "instance")};
@@ -39,14 +39,16 @@ ScopeKey describes(const Series& series, const SeriesStore& store) {
           store.label(series, "otel_scope_schema_url")};
 }
 
-void add_origins(const Origins& origins, const SeriesStore& store, BatchPiece& piece) {
+void add_origins(const Origins& origins, const MetricBatch& batch, const SeriesStore& store,
+                 BatchPiece& piece) {
   if (origins.empty()) return;
   std::set<TargetKey> targets;
-  for (const Sample& each : piece.samples) targets.insert(target_of(*each.series, store));
-  for (const auto& each : piece.histograms) targets.insert(target_of(*each.series, store));
+  for (const uint32_t i : piece.samples) targets.insert(target_of(*batch.samples[i].series, store));
+  for (const uint32_t i : piece.histograms)
+    targets.insert(target_of(*batch.histograms[i].series, store));
   for (const TargetKey& target : targets)
     if (const auto found = origins.find(target); found != origins.end())
-      for (const auto& [scope, sample] : found->second) piece.samples.push_back(sample);
+      for (const auto& [scope, position] : found->second) piece.samples.push_back(position);
 }
 
 // Looks at a few items, since the series of a scrape are alike. A point has its labels twice, and
@@ -110,20 +112,23 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
                   (range.count > 1 ? hash_of_point(*series, store) % range.count : 0)];
   };
   Origins origins;
-  for (const Sample& each : batch.samples) {
+  for (uint32_t i = 0; i < batch.samples.size(); ++i) {
+    const Sample& each = batch.samples[i];
     const std::string_view name = name_of(each.series);
     if (scope_info == ScopeInfo::is_metric ? name == "target_info" : describes_origin(name)) {
-      Sample& origin = origins[target_of(*each.series, store)][describes(*each.series, store)];
-      if (origin.series == nullptr || !is_stale_marker(each.value)) origin = each;
+      auto& scopes = origins[target_of(*each.series, store)];
+      const auto origin = scopes.emplace(describes(*each.series, store), i).first;
+      if (!is_stale_marker(each.value)) origin->second = i;
     } else {
-      piece_of(each.series).samples.push_back(each);
+      piece_of(each.series).samples.push_back(i);
     }
   }
-  for (const auto& each : batch.histograms) piece_of(each.series).histograms.push_back(each);
+  for (uint32_t i = 0; i < batch.histograms.size(); ++i)
+    piece_of(batch.histograms[i].series).histograms.push_back(i);
   std::erase_if(pieces, [](const BatchPiece& piece) {
     return piece.samples.empty() && piece.histograms.empty();
   });
-  for (BatchPiece& piece : pieces) add_origins(origins, store, piece);
+  for (BatchPiece& piece : pieces) add_origins(origins, batch, store, piece);
   return pieces;
 }
 

@@ -8,10 +8,19 @@
 
 namespace alloy::otelcol::receiver_prometheus {
 
+// It has positions in the batch, since copies of all samples would take too much memory.
 struct BatchPiece {
-  std::vector<Sample> samples;
-  std::vector<HistogramSample> histograms;
+  std::vector<uint32_t> samples;
+  std::vector<uint32_t> histograms;
 };
+
+template <class Item>
+std::vector<Item> items_at(std::span<const Item> items, std::span<const uint32_t> positions) {
+  std::vector<Item> chosen;
+  chosen.reserve(positions.size());
+  for (const uint32_t position : positions) chosen.push_back(items[position]);
+  return chosen;
+}
 
 // Returns how many samples like those of the batch take about `bytes` while they are converted.
 size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStore& store);

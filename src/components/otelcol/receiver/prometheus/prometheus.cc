@@ -114,9 +114,11 @@ class Converter final : public ExportedReceiver<MetricBatch>,
     size_t number = 0;
     for (const BatchPiece& piece : divide(batch, store_, sizes, scope_info)) {
       Result<> taken = pass_part(batch.delivery, {this, number++}, [&] {
+        const auto samples = items_at(batch.samples, piece.samples);
+        const auto histograms = items_at(batch.histograms, piece.histograms);
         MetricBatch part = batch;
-        part.samples = piece.samples;
-        part.histograms = piece.histograms;
+        part.samples = samples;
+        part.histograms = histograms;
         return convert(part);
       });
       // A client sends the rest again, but a scrape doesn't.
