@@ -210,7 +210,12 @@ Api::Api(Options options)
   const auto push = [reader = reader_](auto request, auto settings) {
     return Reader::push(reader, std::move(request), std::move(settings));
   };
-  const auto raw = [reader = reader_](auto request, auto settings) {
+  const auto raw = [reader = reader_, logger = logger(),
+                    has_warned = std::make_shared<std::atomic<bool>>()](auto request,
+                                                                        auto settings) {
+    // Grafana Alloy ignores the header here too, so following it would move users' lines.
+    if (request->headers.contains("X-Scope-OrgID") && !has_warned->exchange(true))
+      logger.warn("raw lines ignore the header X-Scope-OrgID; set __tenant_id__ in labels");
     return Reader::raw(reader, std::move(request), std::move(settings));
   };
   for (const char* prefix : {"", "/loki"}) {

@@ -91,7 +91,7 @@ TEST_CASE_FIXTURE(Fixture, "a push request in protobuf is passed on") {
 
 TEST_CASE_FIXTURE(Fixture, "lines are passed on with the configured labels") {
   start("labels = {job = \"raw\"}");
-  CHECK(post("/loki/api/v1/raw", "one\r\n\ntwo") == 204);
+  CHECK(post("/loki/api/v1/raw", "one\r\n\ntwo", {{"X-Scope-OrgID", "ignored"}}) == 204);
   CHECK(collector->lines() == Lines{R"({job="raw"} one)", R"({job="raw"} two)"});
 }
 
