@@ -4,6 +4,7 @@ import socket
 import tempfile
 import unittest
 
+from entrance_test import post
 from http_targets import Quiet, Server
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port, http
@@ -27,6 +28,19 @@ prometheus.aggregate "a" {
     quantiles = [for i in range(99) : (i + 1) / 100.0]
   }
 }
+"""
+CONVERTED = """
+prometheus.scrape "s" {
+  targets         = [{__address__ = "%s"}]
+  scrape_interval = "5s"
+  scrape_timeout  = "5s"
+  honor_metadata  = true
+  forward_to      = [otelcol.receiver.prometheus.r.receiver]
+}
+otelcol.receiver.prometheus "r" {
+  output { metrics = [otelcol.exporter.nop.n.input] }
+}
+otelcol.exporter.nop "n" { }
 """
 
 
@@ -77,6 +91,26 @@ class StandingMemory(Story):
         self.assertEqual(alloy.reload(config.replace("PATTERN", "299*"))[0], 200)
         eventually(lambda: paths[-1].stem in sink.lines, 60, "the last file")
         self.check_peak(alloy)
+
+    def test_the_metadata_of_a_large_page_counts_before_it_is_made(self):
+        bounds = [*range(30), "+Inf"]
+        page = "".join(f'h_bucket{{id="{i}",le="{bound}"}} 1\n' for i in range(26_000) for bound in bounds)
+        target = self.enter(Page("# TYPE h histogram\n" + page, "text/plain"))
+        alloy = self.start(CONVERTED % target.address)
+        eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") + alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total") >= 2,
+                   120, "a scrape")
+        self.check_peak(alloy)
+
+    def test_the_metrics_of_many_tenants_are_counted_together(self):
+        sink, port = self.enter(LogSink()), free_port()
+        alloy = self.start(f'loki.source.api "a" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\nforward_to = [loki.write.w.receiver]\n}}\n'
+                           f'loki.write "w" {{\nendpoint {{\nurl = "{sink.url}"\nbatch_wait = "100ms"\n}}\n}}\n')
+        eventually(lambda: is_listening("tcp", port))
+        push = b'{"streams": [{"stream": {"a": "b"}, "values": [["1", "line"]]}]}'
+        for i in range(2_000):
+            self.assertEqual(post(port, "/loki/api/v1/push", push, {"Content-Type": "application/json", "X-Scope-OrgID": f"t{i}"}), 204)
+        eventually(lambda: alloy.metric_sum("loki_write_sent_entries_total") == 2_000, 120, "all lines")
+        self.assertIn('tenant="(others)"', http(f"http://127.0.0.1:{alloy.port}/metrics")[1])
 
     def test_results_with_many_outputs_are_refused_in_time(self):
         target = self.enter(Page("".join(f'm{{a="{i}",pod="p"}} 1\n' for i in range(30_000)), "text/plain"))

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
+
 namespace alloy::loki::write {
 namespace {
 
@@ -103,10 +105,16 @@ void TenantMetrics::observe_latency(size_t entries, double seconds_min, double s
   }
 }
 
+// The series of a tenant stay for an hour, in which they must not keep all input out.
+size_t EndpointMetrics::tenants_max() {
+  constexpr size_t tenant_bytes = 12 << 10;
+  return bytes_of_share({.parts = 8, .bytes_max = 10'000 * tenant_bytes}) / tenant_bytes;
+}
+
 std::shared_ptr<TenantMetrics> EndpointMetrics::tenant(std::string_view name) {
   const MutexLock lock(mutex_);
   auto found = tenants_.find(name);
-  if (found == tenants_.end() && tenants_.size() >= tenants_max) {
+  if (found == tenants_.end() && tenants_.size() >= tenants_max()) {
     name = "(others)";
     found = tenants_.find(name);
   }

@@ -51,7 +51,7 @@ class EndpointMetrics {
       : registry_(registry), clock_(clock), host_(std::move(host)) {}
 
   // Its counters are there from the first call on. From any thread; to be used at once. Beyond
-  // `tenants_max` the further ones are counted together.
+  // tenants_max() the further ones are counted together.
   std::shared_ptr<TenantMetrics> tenant(std::string_view name);
   // Removes the series of tenants that have been inactive for an hour.
   void forget_silent();
@@ -62,7 +62,7 @@ class EndpointMetrics {
     std::shared_ptr<TenantMetrics> metrics;
     SteadyTime used_at;
   };
-  static constexpr size_t tenants_max = 10'000;
+  static size_t tenants_max();
   // Fewer tenants than this are harmless and stay.
   static constexpr size_t tenants_kept = 100;
   static constexpr Duration silence_max = 1h;
