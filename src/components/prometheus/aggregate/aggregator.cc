@@ -1,6 +1,7 @@
 #include "components/prometheus/aggregate/aggregator.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <unordered_set>
 
@@ -14,6 +15,13 @@ namespace {
 // A larger first value may be the whole life of an old counter that a target only shows at times,
 // or whose sender names its own start as the start time.
 constexpr double new_counter_max = 1000;
+
+// A target may pass on the counters of other processes, and learn of those one by one.
+uint64_t name_and_process(const Series& series, const SeriesStore& store) {
+  std::array<Label, 3> labels = {{{metric_name_label}, {"exported_instance"}, {"instance"}}};
+  for (Label& label : labels) label.value = store.label(series, label.name);
+  return stable_hash(labels);
+}
 
 }  // namespace
 
@@ -174,13 +182,13 @@ void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) 
   count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
 }
 
-// A counter that joins others of its name in a scrape was zero at the scrape before.
+// A counter that joins others of its name and process in a scrape was zero at the scrape before.
 void Aggregator::count_new_counters(const MetricBatch& batch, const Scrape& scrape) {
   if (scrape.added.empty()) return;
   const int64_t previous_ms = scrape.facts.previous_scrape_ms;
   // Many that join at once are more likely old ones that return, so the limit is for their sum.
   std::unordered_map<std::string_view, double> sums;
-  std::unordered_set<std::string_view> known_names;
+  std::unordered_set<uint64_t> known;
   std::vector<const Sample*> news;
   for (const Sample& sample : batch.samples) {
     if (!scrape.has_added(*sample.series) || !(sample.value <= new_counter_max)) continue;
@@ -190,15 +198,16 @@ void Aggregator::count_new_counters(const MetricBatch& batch, const Scrape& scra
   }
   if (news.empty()) return;
   for (const Sample& sample : batch.samples) {
-    if (!scrape.has_added(*sample.series) && !is_stale_marker(sample.value))
-      known_names.insert(store_.label(*sample.series, metric_name_label));
+    if (!scrape.has_added(*sample.series) && !is_stale_marker(sample.value) &&
+        sums.contains(store_.label(*sample.series, metric_name_label)))
+      known.insert(name_and_process(*sample.series, store_));
   }
   for (const Sample* sample : news) {
     const InputNumber input = find(*sample->series).input;
     const Group& group = table_.group_of(input);
     const std::string_view name = store_.label(*sample->series, metric_name_label);
     if (!group.is_total() || group.is_part || sample->timestamp_ms <= previous_ms ||
-        !known_names.contains(name) || sums[name] > new_counter_max)
+        !known.contains(name_and_process(*sample->series, store_)) || sums[name] > new_counter_max)
       continue;
     count_or_keep(input, {.time_ms = previous_ms, .is_first = true, .is_start = true}, nullptr);
   }

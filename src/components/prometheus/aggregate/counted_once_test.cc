@@ -315,6 +315,25 @@ TEST_CASE_FIXTURE(ScrapedTarget, "a hidden counter isn't new after a restart, bu
   CHECK(total() == 7);
 }
 
+TEST_CASE_FIXTURE(ScrapedTarget, "the counters of a process that a target learns of aren't new") {
+  bench.without = {"pod", "instance", "exported_instance"};
+  bench.configure();
+  sample_text::Values values = {{"c_total,instance=a,pod=a", 5}};
+  std::vector<SeriesRef> kept;
+  bench.pass(20, [&](int second) {
+    std::vector<const Series*> added;
+    const auto add = [&](const char* name, double value) {
+      values.emplace_back(name, value);
+      added.push_back(kept.emplace_back(sample_text::series_named(bench.store, name)).get());
+    };
+    if (second == 5) add("c_total,instance=b,pod=a", 100);
+    if (second == 8) add("c_total,exported_instance=c,instance=a,pod=a", 200);
+    if (second == 11) add("c_total,instance=b,pod=b", 7);
+    scrape(values, added);
+  });
+  CHECK(total() == 7);
+}
+
 TEST_CASE_FIXTURE(ScrapedTarget, "many small counters that join a scrape together are no spike") {
   sample_text::Values values = {{"c_total,pod=a", 5}};
   std::vector<SeriesRef> kept;
