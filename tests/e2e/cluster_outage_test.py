@@ -1,4 +1,6 @@
-"""Tests that a real Prometheus refuses nothing when work moves in a cluster while it is down."""
+"""Tests that a real Prometheus refuses nothing when work moves in a cluster while it is down.
+
+Each target is a tenant, since the nodes then have most to tell each other. Prometheus ignores the header."""
 import unittest
 
 from http_targets import CountingTarget
@@ -30,6 +32,10 @@ prometheus.remote_write "w" {{
     basic_auth {{
       username = "alloy"
       password = "secret"
+    }}
+    tenant {{
+      label      = "group"
+      keep_label = true
     }}
     queue_config {{
       batch_send_deadline = "100ms"

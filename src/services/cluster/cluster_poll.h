@@ -18,6 +18,9 @@ class ClusterPoll {
   // The key is the name of the node. The kind not_found says that it has nobody of that id.
   using Replies = std::map<std::string, Result<std::string>>;
 
+  // A longer reply is an error for the node that has asked.
+  static constexpr size_t reply_bytes_max = 32 << 10;
+
   virtual ~ClusterPoll() = default;
   // Answers for this id, for as long as the subscription lives.
   [[nodiscard]] virtual Cluster::Subscription reply(std::string id, Reply reply) = 0;

@@ -18,7 +18,6 @@ constexpr std::string_view unnamed_header = "alloy-cluster-unnamed";
 constexpr Duration call_connect_timeout = 2s;
 constexpr Duration call_answer_timeout = 10s;
 constexpr Duration reply_timeout = 2s;
-constexpr size_t reply_bytes_max = 64;
 // Between two pieces of what others send.
 constexpr Duration call_read_timeout = 5s;
 // Other nodes may have so many calls and bytes under way at a time.

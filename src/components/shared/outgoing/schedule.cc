@@ -88,8 +88,6 @@ bool Schedule::have_others_delivered(const Line& line) const {
 }
 
 bool Schedule::wants_more(size_t at_once) const {
-  // No tenant could send the next record.
-  if (!lines_.empty() && !retry_until_ && last_appended_ms_ > horizon_.of_all()) return false;
   size_t waiting = 0;
   size_t parked = 0;
   size_t down = 0;
@@ -103,8 +101,9 @@ bool Schedule::wants_more(size_t at_once) const {
       continue;
     }
     parked += line.parked.size();
-    are_others_fine &= line.is_about_tenant || have_others_delivered(line) ||
-                       (has_tenants_ && line.failures == 0 && line.reaches_horizon());
+    const bool only_waits = !line.is_down() && line.spacing == 0s;
+    are_others_fine &=
+        only_waits ? has_tenants_ : line.is_about_tenant || have_others_delivered(line);
   }
   return waiting < look_ahead(at_once) && down <= tenants_down_max &&
          parked < (are_others_fine ? parked_max : parked_in_outage_max);
@@ -122,8 +121,7 @@ void Schedule::add(RequestPointer request) {
     line.all_deliveries_at_progress = deliveries_;
   }
   has_tenants_ |= !request->tenant.empty();
-  last_appended_ms_ = request->record.header.appended_at;
-  line.appended_ms.emplace(request->number, last_appended_ms_);
+  line.appended_ms.emplace(request->number, request->record.header.appended_at);
   if (line.is_held_up()) request->unload();
   line.parked.push_back(std::move(request));
 }
@@ -142,7 +140,7 @@ void Schedule::place(Request& request) {
   const RequestPointer placed = std::move(line.parked.front());
   line.parked.pop_front();
   if (line.order.add(placed)) line.ready.emplace(placed->number, placed);
-  if (line.is_down()) placed->unload();
+  if (line.is_down() || line.is_beyond_horizon(*placed)) placed->unload();
 }
 
 Schedule::Next Schedule::earliest_failed(const Line& line, const Request* except) {
@@ -359,6 +357,12 @@ bool Schedule::has_given_up(SteadyTime now) const {
 bool Schedule::is_down(const std::string& tenant) const {
   const auto line = lines_.find(tenant);
   return line != lines_.end() && line->second.is_down();
+}
+
+bool Schedule::is_retrying(const std::string& tenant) const {
+  if (!is_down(tenant)) return false;
+  const Line& line = lines_.at(tenant);
+  return line.is_probing || earliest_failed(line).request != nullptr;
 }
 
 void Schedule::set_horizon(TenantTimes horizon) {

@@ -62,6 +62,8 @@ class Schedule {
   // Tells whether no further request of the schedule will be started before shutdown.
   bool has_given_up(SteadyTime now) const;
   bool is_down(const std::string& tenant) const;
+  // Tells whether the tenant is down, and has a request that would notice the end of that.
+  bool is_retrying(const std::string& tenant) const;
   // Returns the backlog of the tenants that are held up, or zero if `tenant` is one.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
@@ -121,8 +123,7 @@ class Schedule {
   std::map<std::string, Line> lines_;  // The key is the tenant.
   Line unqueued_;  // This line never counts as down, because clients wait for its requests.
   TenantTimes horizon_;
-  bool has_tenants_ = false;
-  int64_t last_appended_ms_ = INT64_MIN;
+  bool has_tenants_ = false;  // Otherwise, nothing behind a request that waits could be sent.
   uint64_t last_number_ = 0;
   uint64_t deliveries_ = 0;
   double failure_share_ = 0;  // See Retries::Others.

@@ -152,9 +152,9 @@ bool Sender::is_failing() const {
   return schedule_.has_failed_request();
 }
 
-bool Sender::is_down(const std::string& tenant) const {
+bool Sender::is_retrying(const std::string& tenant) const {
   const MutexLock lock(mutex_);
-  return schedule_.is_down(tenant);
+  return schedule_.is_retrying(tenant);
 }
 
 std::optional<Duration> Sender::answer_time() const {

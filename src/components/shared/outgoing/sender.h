@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/memory/memory_budget.h"
+#include "base/memory/large_work_turn.h"
 #include "base/mutex.h"
 #include "component/handover_gate.h"
 #include "components/shared/outgoing/concurrency.h"
@@ -91,7 +91,8 @@ class Sender final {
   bool is_stalled() const { return health_.is_stalled(); }
   // Tells whether a request of a log waits for another attempt.
   bool is_failing() const;
-  bool is_down(const std::string& tenant) const;
+  // See Schedule::is_retrying().
+  bool is_retrying(const std::string& tenant) const;
 
  private:
   using QueuePointer = std::shared_ptr<SentQueue>;
@@ -122,6 +123,7 @@ class Sender final {
   bool is_large(const Request& request) const;
   void find_tenant_of_large(Request& request);
   void find_order_keys(Request& request);
+  bool must_wait_for(LargeWorkTurn& turn, const Request& request) const;
   Task<> deliver(RequestPointer request, Room room, StopToken stop);
   Task<Outcome> send_parts(RequestPointer request, HandoverGate::Pass* pass, StopToken stop);
   bool enter_gate(HandoverGate::Pass& pass) const;

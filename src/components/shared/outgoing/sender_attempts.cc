@@ -8,7 +8,6 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/linux/crash_note.h"
-#include "base/memory/large_work_turn.h"
 #include "base/memory/memory_share.h"
 #include "components/shared/outgoing/halving_note.h"
 #include "components/shared/outgoing/http_destination.h"
@@ -153,15 +152,23 @@ void Sender::find_order_keys(Request& request) {
   }
 }
 
+// A sender with a gate has another component as its endpoint, which may need the turn itself. One
+// that drains has no time to wait.
+bool Sender::must_wait_for(LargeWorkTurn& turn, const Request& request) const {
+  const queue::RecordHeader& header = request.record.header;
+  const uint64_t bytes = std::max(header.payload_bytes, header.info.unpacked_bytes);
+  if (options_.gate != nullptr || !LargeWorkTurn::is_needed(options_.memory, bytes) ||
+      turn.try_take())
+    return false;
+  const MutexLock lock(mutex_);
+  return attempts_until_ == SteadyTime::max();
+}
+
 Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
   LargeWorkTurn turn;
-  const queue::RecordHeader& header = request->record.header;
-  // Another component as the endpoint may need the turn itself.
-  if (options_.gate == nullptr &&
-      LargeWorkTurn::is_needed(options_.memory,
-                               std::max(header.payload_bytes, header.info.unpacked_bytes))) {
-    while (!turn.try_take() && co_await sleep_for(held_poll, stop) != Wake::stopped)
-      if (!request->record.memory) request->unload();
+  while (must_wait_for(turn, *request) && !stop.stop_requested()) {
+    if (!request->record.memory) request->unload();
+    co_await sleep_for(held_poll, stop);
   }
   HandoverGate::Pass pass;  // It lasts until the log knows the outcome.
   Task<Outcome> sending = send_parts(request, &pass, stop);

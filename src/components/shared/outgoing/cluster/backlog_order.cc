@@ -77,7 +77,7 @@ Task<> BacklogOrder::run(std::shared_ptr<BacklogOrder> self, StopToken stop) {
   const Options& options = self->options_;
   self->replying_ =
       options.poll.reply(options.id, [&sender = *self->sender_, &clock = options.clock] {
-        return write_backlogs(backlogs_of(sender, clock));
+        return write_backlogs(backlogs_of(sender, clock), ClusterPoll::reply_bytes_max);
       });
   // Until then, the other nodes may just not have been found.
   while (options.cluster.view()->ring.names().empty())
@@ -135,34 +135,44 @@ Task<> BacklogOrder::ask_peers(TenantTimes moving) {
       progress.unchanged_since = now;
 }
 
-// A sender that waits sends nothing that could fail, so an empty request looks for the outage.
-Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
-  if (options_.clock.steady() < next_probe_) co_return;
-  next_probe_ = options_.clock.steady() + probe_pause;
+// Returns the tenants of this node's backlogs that wait for one that stands still.
+std::vector<std::string> BacklogOrder::tenants_to_probe() const {
   std::set<std::optional<std::string>> standing;
   for (const auto& [peer, progress] : peers_)
     if (options_.clock.steady() - progress.unchanged_since >= probe_after)
       standing.insert(peer.tenant);
-  if (standing.empty()) co_return;
-  const Backlogs own = backlogs_of(*sender_, options_.clock);
-  std::set<std::optional<std::string>> refused;
-  bool is_any_taken = false;
-  bool is_all_down = false;
-  for (const std::optional<std::string>& tenant : own | std::views::keys) {
-    if (!tenant || !(standing.contains(tenant) || standing.contains(std::nullopt))) continue;
-    // A rate limit may let an empty request through, so the sender's own requests count first.
-    Answer answer{.is_about_tenant = true};
-    if (!sender_->is_down(*tenant)) answer = co_await sender_->probe(*tenant, stop);
-    const bool is_taken = answer.verdict != Answer::Verdict::try_again || answer.is_internal_error;
-    is_any_taken |= is_taken;
-    if (!is_taken) refused.insert(tenant);
-    is_all_down = !is_any_taken && !answer.is_about_tenant;
-    if (is_all_down) break;
+  std::vector<std::string> tenants;
+  for (const auto& [tenant, backlog] : backlogs_of(*sender_, options_.clock))
+    if (tenant && (standing.contains(tenant) || standing.contains(std::nullopt)))
+      tenants.push_back(*tenant);
+  return tenants;
+}
+
+// A sender that waits sends nothing that could fail, so an empty request looks for the outage.
+Task<bool> BacklogOrder::is_refused(std::string tenant, StopToken stop) const {
+  // A rate limit may let an empty request through.
+  if (sender_->is_retrying(tenant)) co_return true;
+  const Answer answer = co_await sender_->probe(std::move(tenant), std::move(stop));
+  co_return answer.verdict == Answer::Verdict::try_again && !answer.is_internal_error;
+}
+
+Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
+  const Clock& clock = options_.clock;
+  if (to_probe_.empty() && clock.steady() >= next_probe_) {
+    to_probe_ = tenants_to_probe();
+    next_probe_ = clock.steady() + probe_pause;
   }
-  if (!refused.empty() && !is_any_taken) refused.insert(std::nullopt);
-  for (auto& [peer, progress] : peers_)
-    if (is_all_down || refused.contains(peer.tenant))
-      progress.unchanged_since = options_.clock.steady();
+  // The horizon stands still meanwhile, so further tenants are left for the next call.
+  const SteadyTime end = clock.steady() + pause_max;
+  for (; !to_probe_.empty() && clock.steady() < end; to_probe_.pop_back()) {
+    if (!co_await is_refused(to_probe_.back(), stop)) {
+      is_up_until_ = clock.steady() + 2 * probe_after;
+      continue;
+    }
+    for (auto& [peer, progress] : peers_)
+      if (peer.tenant == to_probe_.back() || clock.steady() > is_up_until_)
+        progress.unchanged_since = clock.steady();
+  }
 }
 
 bool BacklogOrder::is_awaited(const Progress& progress) const {

@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "components/shared/outgoing/sender.h"
 #include "services/cluster/cluster_poll.h"
@@ -57,6 +58,8 @@ class BacklogOrder {
   void note_change();
   // `moving` has the times of this node's backlogs that don't wait.
   Task<> ask_peers(TenantTimes moving);
+  std::vector<std::string> tenants_to_probe() const;
+  Task<bool> is_refused(std::string tenant, StopToken stop) const;
   Task<> excuse_peers_in_outage(StopToken stop);
   bool is_awaited(const Progress& progress) const;
   // Returns the times until which requests may be sent, or nothing if no change matters any more.
@@ -71,7 +74,10 @@ class BacklogOrder {
   // Only run() uses the following members.
   std::map<PeerBacklog, Progress> peers_;
   bool has_warned_ = false;
+  std::vector<std::string> to_probe_;
   SteadyTime next_probe_ = SteadyTime::min();
+  // Until then, a refusal is only about its tenant, because another one has just been taken.
+  SteadyTime is_up_until_ = SteadyTime::min();
   Cluster::Subscription replying_;
   Cluster::Subscription following_;
 };

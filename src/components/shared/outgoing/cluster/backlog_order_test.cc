@@ -67,8 +67,9 @@ class OrderedNode : public Cluster, public ClusterPoll {
   Task<Replies> ask_all(std::string) override {
     ++polls;
     const Backlog backlog{other_oldest_ms, does_other_deliver ? polls.load() : 0};
-    co_return Replies{
-        {"there", backlog.oldest_ms != 0 ? write_backlogs({{other_tenant, backlog}}) : ""}};
+    co_return Replies{{"there", backlog.oldest_ms != 0
+                                    ? write_backlogs({{other_tenant, backlog}}, reply_bytes_max)
+                                    : ""}};
   }
 
   void start() {
@@ -77,7 +78,7 @@ class OrderedNode : public Cluster, public ClusterPoll {
   }
   int64_t now_ms() const { return to_unix_milliseconds(clock.wall()); }
   int64_t oldest_ms() const { return sender->backlogs()[""].oldest_ms; }
-  // Time only passes while the order sleeps, so the speed of this machine doesn't matter.
+  // The order asks its peers for each second, so the speed of this machine hardly matters.
   void pass(Duration time) {
     for (const SteadyTime end = clock.steady() + time; clock.steady() < end;) {
       const size_t before = polls;
@@ -160,6 +161,31 @@ TEST_CASE_FIXTURE(OrderedNode, "a tenant that is refused waits for its backlog, 
   CHECK(eventually(1ms, [&] { return sender->records_pending() == 0; }));
 }
 
+TEST_CASE_FIXTURE(OrderedNode,
+                  "a request that has failed before it had to wait passes in the end") {
+  other_tenant = "b";
+  backend->refuses_b = true;
+  log->append({}, "b");
+  const int64_t begin_ms = now_ms();
+  start();
+  REQUIRE(eventually(1ms, [&] { return sender->is_retrying("b"); }));
+  other_oldest_ms = begin_ms - 10'000;
+  REQUIRE(eventually(10ms, [&] { return sender->is_at_horizon(); }));
+  backend->refuses_b = false;
+  CHECK(eventually(100ms, [&] { return sender->records_pending() == 0; }));
+}
+
+TEST_CASE_FIXTURE(OrderedNode,
+                  "a tenant that is refused is no reason for others to wait for ever") {
+  other_tenant = std::nullopt;
+  other_oldest_ms = now_ms() - 10'000;
+  backend->refuses_b = true;
+  log->append({}, "b");
+  log->append({}, "a");
+  start();
+  CHECK(eventually(100ms, [&] { return sender->records_pending() == 1; }));
+}
+
 TEST_CASE_FIXTURE(OrderedNode, "every tenant waits for records that another node hasn't read") {
   other_tenant = std::nullopt;
   other_oldest_ms = now_ms() - 10'000;
@@ -174,11 +200,12 @@ TEST_CASE_FIXTURE(OrderedNode, "every tenant waits for records that another node
 
 TEST_CASE("backlogs travel as text, and a line for all tenants stands for the newer ones") {
   const Backlogs few = {{"", {5, 1}}, {"a b", {-3, 2}}, {std::nullopt, {7, 3}}};
-  CHECK(read_backlogs(write_backlogs(few)) == few);
+  CHECK(read_backlogs(write_backlogs(few, 1000)) == few);
   Backlogs many;
   for (int i = 0; i < 2'000; ++i) many[std::to_string(i)] = {i, 0};
-  const Backlogs told = read_backlogs(write_backlogs(many));
-  CHECK(told.size() < 1'000);
+  const std::string text = write_backlogs(many, 1000);
+  CHECK(text.size() <= 1000);
+  const Backlogs told = read_backlogs(text);
   CHECK(told.at(std::nullopt).oldest_ms == std::ssize(told) - 1);
   CHECK(read_backlogs("1 2\nx 2 *\n1 -2 *\n1 2 ?\n\n").empty());
 }

@@ -10,8 +10,8 @@
 namespace alloy::outgoing {
 namespace {
 
-// This is twice the number of tenants that can be down without holding up the others.
-constexpr size_t lines_max = 512;
+// A line without a tenant is no longer than this.
+constexpr size_t last_line_bytes = 48;
 
 template <typename Number>
 bool take_number(std::string_view& line, Number& number) {
@@ -25,16 +25,18 @@ bool take_number(std::string_view& line, Number& number) {
 }  // namespace
 
 // A line is "<oldest> <deliveries> =<tenant>", or ends in "*" if it applies to all tenants.
-std::string write_backlogs(const Backlogs& backlogs) {
+std::string write_backlogs(const Backlogs& backlogs, size_t bytes_max) {
   std::vector<const Backlogs::value_type*> by_age;
   for (const auto& entry : backlogs) by_age.push_back(&entry);
   std::ranges::sort(by_age, {}, [](const auto* entry) { return entry->second.oldest_ms; });
   std::string text;
-  for (size_t i = 0; i < by_age.size(); ++i) {
-    const auto& [tenant, backlog] = *by_age[i];
+  for (const auto* entry : by_age) {
+    const auto& [tenant, backlog] = *entry;
     text += fmt::format("{} {} ", backlog.oldest_ms, backlog.deliveries);
     // A line for all tenants covers the newer backlogs too.
-    if (!tenant || i + 1 == lines_max || tenant->contains('\n')) return text + "*\n";
+    if (!tenant || tenant->contains('\n') ||
+        text.size() + tenant->size() + last_line_bytes > bytes_max)
+      return text + "*\n";
     text += fmt::format("={}\n", *tenant);
   }
   return text;
@@ -42,7 +44,7 @@ std::string write_backlogs(const Backlogs& backlogs) {
 
 Backlogs read_backlogs(std::string_view text) {
   Backlogs backlogs;
-  for (const auto part : text | std::views::split('\n') | std::views::take(lines_max)) {
+  for (const auto part : text | std::views::split('\n')) {
     std::string_view line(part);
     Backlog backlog;
     if (!take_number(line, backlog.oldest_ms) || !take_number(line, backlog.deliveries)) continue;

@@ -19,7 +19,7 @@ struct Backlog {
 using Backlogs = std::map<std::optional<std::string>, Backlog>;
 
 // These functions convert backlogs to and from the text that the nodes exchange.
-std::string write_backlogs(const Backlogs& backlogs);
+std::string write_backlogs(const Backlogs& backlogs, size_t bytes_max);
 Backlogs read_backlogs(std::string_view text);
 
 // Holds the earliest of the times that were given for each tenant.
@@ -29,7 +29,6 @@ class TenantTimes {
   void lower(const std::optional<std::string>& tenant, int64_t time_ms);
   // The following functions return INT64_MAX if no time applies.
   int64_t of(const std::string& tenant) const;
-  int64_t of_all() const { return of_all_ms_; }
   int64_t earliest() const { return earliest_ms_; }
 
   bool operator==(const TenantTimes&) const = default;
