@@ -32,8 +32,8 @@ Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t ti
   const uint64_t plausible_max = present + 1h / 1ns;
   const bool was_wrong = last.time > plausible_max && time <= plausible_max;
   if (last.is_known && time <= last.time && !was_wrong) return {Answer::Kind::late, 0};
+  changes.emplace_back(key, last);
   const Last before = std::exchange(last, Last{.is_known = true, .time = time, .value = value});
-  changes.emplace_back(key, before);
   if (was_wrong && value < before.value) return {Answer::Kind::late, 0};
   const bool began_anew =
       !before.is_known || (start != 0 && start > before.time) || value < before.value;

@@ -93,6 +93,8 @@ class MetricWriter {
   void add(const otlp::Metric& metric, const otlp::SummaryDataPoint& point,
            const PointFrame& frame);
 
+  // The counters only advance with payloads that have been taken.
+  ~MetricWriter() { deltas_.undo(made_.changes); }
   Payloads take();
 
  private:
@@ -260,14 +262,11 @@ void MetricWriter::add(const otlp::Metric&, const otlp::SummaryDataPoint& point,
 }
 
 Payloads MetricWriter::take() {
-  if (budget_.is_exceeded()) {
-    deltas_.undo(made_.changes);
-    return {};
-  }
+  if (budget_.is_exceeded()) return {};
   for (PayloadPacker* packer : {&series_, &sketches_}) {
     std::ranges::move(packer->take(), std::back_inserter(made_.payloads));
   }
-  return std::move(made_);
+  return std::exchange(made_, {});
 }
 
 }  // namespace

@@ -18,7 +18,8 @@ class PieceWriter {
   virtual ~PieceWriter() = default;
 
   // Makes the backend's form of a piece, and returns the task that sends it. That task never runs
-  // if the budget is exceeded, so writing alone must change nothing. It is called side by side.
+  // if the budget is exceeded, and a ceiling of memory may end this by an exception. So writing
+  // alone must change nothing. It is called side by side.
   virtual Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) = 0;
   // Looks up what write() needs from elsewhere. It comes first in each attempt.
   virtual Sending prepare(StopToken /*stop*/) { co_return std::nullopt; }
