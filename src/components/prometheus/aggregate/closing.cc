@@ -167,15 +167,6 @@ void date_remainder(const Remainder& rest, const Progress& progress, int64_t com
   closing.is_ready = true;
 }
 
-// A sender that only reports changes falls silent after a burst. If making up for that is faster
-// than the result has been, its points show no dip. The parts of a histogram must all act alike.
-bool is_burst_late(const Group& group) {
-  const Progress& progress = group.progress;
-  if (group.is_part || progress.sent_ms == never) return false;
-  const auto left_ms = static_cast<double>(progress.late_until_ms - progress.sent_ms);
-  return progress.late.size() > progress.rate * left_ms;
-}
-
 class Closer {
  public:
   Closer(Table& table, int64_t now_ms, Closings::Occasion occasion)
@@ -196,7 +187,7 @@ class Closer {
       const int64_t oldest_ms = closing.until_ms - timing_.stale_after_ms - timing_.delay_max_ms;
       closing.until_ms = std::min(std::max(inputs.complete_ms, oldest_ms), now_ms_);
     }
-    group.is_total() ? close_total(group, inputs, closing) : close_gauge(group, inputs, closing);
+    group.is_total() ? close_total(progress, inputs, closing) : close_gauge(group, inputs, closing);
     if (closing.last_ms < closing.from_ms) closing.last_ms = never;
     if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && progress.late.is_zero()) {
       // An early marker leaves room for the backlog of a sender that returns, but a backend refuses
@@ -284,8 +275,7 @@ class Closer {
     return rule && rule->keeps_name;
   }
 
-  void close_total(const Group& group, const InputSummary& inputs, Closing& closing) const {
-    const Progress& progress = group.progress;
+  void close_total(const Progress& progress, const InputSummary& inputs, Closing& closing) const {
     const bool is_over = is_stop_ || !inputs.is_waiting();
     // If all inputs fell silent at the same moment, the total at that moment is known.
     const bool is_level =
@@ -296,11 +286,12 @@ class Closer {
     // The inputs may have been forgotten to make room.
     if (inputs.newest_ms == never) closing.until_ms = now_ms_;
     // Points with only what came late would close the intervals of series that may still return.
-    const bool may_return = inputs.has_live && inputs.step_ms != 0 && !is_burst_late(group);
+    const bool may_return = inputs.has_live && inputs.step_ms != 0;
     if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && !may_return &&
         !progress.late.is_zero()) {
       const int64_t end_ms = timing_.end_from(std::max(progress.late_until_ms, closing.from_ms));
       closing.last_ms = std::max(closing.last_ms, std::min(timing_.end_until(now_ms_), end_ms));
+      closing.makes_up = true;
     }
     const auto next =
         std::ranges::lower_bound(progress.windows, closing.from_ms, {}, &Window::end_ms);

@@ -21,6 +21,7 @@ struct Closing {
   int64_t marker_ms = never;  // The result has ended, and gets a marker then or after its points.
   bool is_ready = false;      // At least one of these is news.
   bool is_ahead = false;      // The point or marker is sent before its time.
+  bool makes_up = false;      // Only late increases are left, until `last_ms`.
   bool is_held_back = false;  // An input keeps arriving, but much later than `max_delay`.
   bool has_live = false;      // Some input hasn't ended.
   // Another node may be sending the result's only series raw, so its points would be out of order.

@@ -296,16 +296,18 @@ TEST_CASE("a result that makes up for late samples has no points while all its s
   CHECK(std::ranges::min(rates_of(bench.backend->histories.at("c_total"))) == 10);
 }
 
-TEST_CASE("a late burst goes on being added when its senders have nothing more to report") {
+TEST_CASE("a late burst leaves no gap when its senders have nothing more to report") {
   Bench bench(10s);
-  bench.pass(400, [&](int second) {
+  bench.pass(900, [&](int second) {
     if (second % 10 != 0 || second > 140) return;
     bench.push({{"c_total,pod=a", second / 10}});
     if (second <= 20 || second == 130) bench.push({{"c_total,pod=b", second == 130 ? 200 : 0}});
   });
-  const History& history = bench.backend->histories.at("c_total");
-  CHECK(history.back().time_ms >= bench.now_ms() - 20'000);
-  CHECK(history.back().value > 150);
+  History history = bench.backend->histories.at("c_total");
+  std::erase_if(history, [](const TimedValue& point) { return is_stale_marker(point.value); });
+  CHECK(history.back().value == 214);
+  for (size_t i = 1; i < history.size(); ++i)
+    CHECK(history[i].time_ms - history[i - 1].time_ms <= 10'000);
   CHECK(std::ranges::max(rates_of(history)) < 3);
 }
 

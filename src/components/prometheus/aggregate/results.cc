@@ -112,6 +112,16 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   Progress& progress = group.progress;
   const int64_t sent_before_ms = progress.sent_ms;
   add_intervals(subject, closing);
+  // The result has waited for its silent series. No query would see an increase across that gap.
+  if (closing.makes_up && closing.last_ms != never && progress.is_open) {
+    const Timing& timing = subject.table.timing();
+    const int64_t from_ms = std::max(progress.next_ms(), closing.last_ms - 3 * lookback_ms);
+    for (int64_t end_ms = timing.end_from(from_ms); end_ms < closing.last_ms;
+         end_ms += timing.interval_ms) {
+      InputValues none;
+      add_point(subject, end_ms, progress.take_until(end_ms), none);
+    }
+  }
   if (closing.last_ms > progress.sent_ms) {
     InputValues values;
     for (const InputNumber number : subject.live) subject.table.add_value(number, values);
