@@ -93,13 +93,13 @@ class StandingMemory(Story):
         self.check_peak(alloy)
 
     def test_the_metadata_of_a_large_page_counts_before_it_is_made(self):
-        bounds = [*range(30), "+Inf"]
-        page = "".join(f'h_bucket{{id="{i}",le="{bound}"}} 1\n' for i in range(26_000) for bound in bounds)
-        target = self.enter(Page("# TYPE h histogram\n" + page, "text/plain"))
-        alloy = self.start(CONVERTED % target.address)
-        eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") + alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total") >= 2,
-                   120, "a scrape")
-        self.check_peak(alloy)
+        for histograms, fate in ((6_000, "otelcol_receiver_prometheus_accepted_points_total"), (26_000, "alloy_scrapes_shed_total")):
+            with self.subTest(fate):
+                page = "".join(f'h_bucket{{id="{i}",le="{bound}"}} 1\n' for i in range(histograms) for bound in [*range(30), "+Inf"])
+                page += "".join(f'h_count{{id="{i}"}} 1\n' for i in range(histograms))
+                alloy = self.start(CONVERTED % self.enter(Page("# TYPE h histogram\n" + page, "text/plain")).address)
+                eventually(lambda: alloy.metric_sum(fate) >= (1 if "shed" in fate else histograms), 120, fate)
+                self.check_peak(alloy)
 
     def test_the_metrics_of_many_tenants_are_counted_together(self):
         sink, port = self.enter(LogSink()), free_port()
@@ -111,6 +111,8 @@ class StandingMemory(Story):
             self.assertEqual(post(port, "/loki/api/v1/push", push, {"Content-Type": "application/json", "X-Scope-OrgID": f"t{i}"}), 204)
         eventually(lambda: alloy.metric_sum("loki_write_sent_entries_total") == 2_000, 120, "all lines")
         self.assertIn('tenant="(others)"', http(f"http://127.0.0.1:{alloy.port}/metrics")[1])
+        self.assertEqual(post(port, "/loki/api/v1/raw", b"line", {"X-Scope-OrgID": "t"}), 204)
+        eventually(lambda: "raw lines ignore the header X-Scope-OrgID" in alloy.log())
 
     def test_results_with_many_outputs_are_refused_in_time(self):
         target = self.enter(Page("".join(f'm{{a="{i}",pod="p"}} 1\n' for i in range(30_000)), "text/plain"))

@@ -43,14 +43,12 @@ bool is_excerpt(std::string_view quoted, size_t line, const Replacement& of,
   if (quoted.size() > 3 && quoted.ends_with("...") &&
       (line == of.line || value.size() >= distinct_bytes_min))
     return value.starts_with(quoted.substr(0, quoted.size() - 3));
-  if (quoted.size() < part_bytes_min) return line == of.line && quoted == value;
+  // Some settings ignore case, and their errors quote what they have compared.
+  const bool is_lowered = quoted.size() == value.size() && quoted == ascii::lower(value);
+  if (quoted.size() < part_bytes_min) return line == of.line && (quoted == value || is_lowered);
   if (quoted.starts_with('[') && is_open_class_of(std::string(value), std::string(quoted)))
     return true;
-  if (is_line_of(value, quoted)) return true;
-  // Some settings ignore case, and their errors quote what they have compared.
-  if (quoted.size() == value.size() && quoted == ascii::lower(value) &&
-      !shown_texts.contains(quoted))
-    return true;
+  if (is_line_of(value, quoted) || (is_lowered && !shown_texts.contains(quoted))) return true;
   return !value.starts_with('{') && !(value.starts_with('[') && value.ends_with(']')) &&
          !value.contains('\n') &&
          (value.contains(quoted) || (quoted.contains('\\') && quote(value).contains(quoted))) &&

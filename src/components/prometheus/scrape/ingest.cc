@@ -99,7 +99,7 @@ Result<> Ingest::read(std::string_view body, wire::TextFormat format, int64_t ti
   add_zeros(scratch);
   cache_.commit(scratch.ended);
   mark_ended(time_ms, scratch);
-  // A list that grows has its former copy beside it. The reports of the scrape follow later.
+  // Growing step by step would take twice the memory. The scrape's own reports are added later.
   scratch.metadata.reserve(scratch.described.size() + std::size(report_metrics));
   for (const auto& [series, place] : scratch.described) {
     scratch.metadata.push_back({series, families_.metadata(place)});
@@ -131,8 +131,9 @@ bool Ingest::lacks_memory(const IngestScratch& scratch) {
   if (memory_ == nullptr || ++unchecked_ % checked_every != 0) return false;
   // Metadata only takes its memory once the page is read, here and in the receivers.
   const size_t told = std::max(scratch.described.size(), scratch.metadata.capacity());
-  const size_t bytes_to_come = (told - scratch.metadata.capacity()) * sizeof(SeriesMetadata) +
-                               scratch.described.size() * kept_metadata_bytes;
+  const size_t bytes_to_come =
+      (told - scratch.metadata.capacity()) * sizeof(SeriesMetadata) +
+      std::min(scratch.described.size(), scratch.added.size()) * kept_metadata_bytes;
   return memory_->is_at_least(MemoryLevel::over) || memory_->room() < bytes_to_come;
 }
 

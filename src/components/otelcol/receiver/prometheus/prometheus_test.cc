@@ -96,9 +96,9 @@ TEST_CASE("the pieces of a large scrape keep points and small metrics whole") {
       receiver_prometheus::ScopeInfo::describes_scope);
   for (const auto& piece : pieces) {
     std::map<double, int> counts;
-    for (const Sample& sample : std::span(piece.samples).first(piece.samples.size() - 1))
-      ++counts[sample.value];
-    CHECK(piece.samples.back().series == f.samples.front().series);
+    for (const uint32_t position : std::span(piece.samples).first(piece.samples.size() - 1))
+      ++counts[f.samples[position].value];
+    CHECK(piece.samples.back() == 0);
     for (const auto& [value, count] : counts) CHECK((value < 0 ? count >= 30 : count == 2));
     samples += piece.samples.size() - 1;
   }
@@ -215,7 +215,8 @@ TEST_CASE("a description that has ended doesn't replace its successor") {
                                                   {.samples = 50, .whole_metric_max = 50},
                                                   receiver_prometheus::ScopeInfo::describes_scope);
   REQUIRE(pieces.size() == 1);
-  CHECK(std::ranges::count(pieces[0].samples, 1.0, &Sample::value) == 3);
+  const auto samples = receiver_prometheus::items_at<Sample>(f.samples, pieces[0].samples);
+  CHECK(std::ranges::count(samples, 1.0, &Sample::value) == 3);
   const std::string text = f.sent();
   CHECK(text.contains("present"));
   CHECK_FALSE(text.contains("former"));
