@@ -83,6 +83,8 @@ Result<> charge_yaml(size_t bytes) {
 // Builds the tree from the events of the parser.
 class YamlTreeBuilder {
  public:
+  explicit YamlTreeBuilder(const TakeYamlItem& take) : take_item_(take) {}
+
   Result<> add(const yaml_event_t& event);
   YamlNode take() { return std::move(root_); }
 
@@ -106,6 +108,7 @@ class YamlTreeBuilder {
   Result<> count_copy(const Measured& copied);
   Result<> count_own(size_t bytes);
 
+  const TakeYamlItem& take_item_;
   std::vector<Open> open_;
   std::map<std::string, std::optional<Measured>> anchors_;  // Empty while the node is open.
   size_t copied_bytes_ = 0;
@@ -198,7 +201,10 @@ Result<> YamlTreeBuilder::place(Measured finished, const std::string& anchor) {
   outer.collection.bytes += finished.bytes;
   outer.collection.height = std::max(outer.collection.height, finished.height + 1);
   YamlNode& collection = outer.collection.node;
-  if (collection.is_list()) {
+  if (collection.is_list() && open_.size() == 1 && take_item_) {
+    tree_bytes_ = 0;
+    take_item_(std::move(node));
+  } else if (collection.is_list()) {
     collection.items.push_back(std::move(node));
   } else if (std::exchange(outer.has_key, !outer.has_key)) {
     // A value that isn't written has no line of its own.
@@ -317,7 +323,7 @@ Result<> check_tag_directives(std::string_view text) {
   return {};
 }
 
-Result<YamlNode> parse_yaml_strictly(std::string_view text) {
+Result<YamlNode> parse_yaml_strictly(std::string_view text, const TakeYamlItem& take) {
   if (text.empty()) return YamlNode();
   TRY(check_tag_directives(text));
   yaml_parser_t parser;
@@ -326,7 +332,7 @@ Result<YamlNode> parse_yaml_strictly(std::string_view text) {
       &parser, &yaml_parser_delete);
   yaml_parser_set_input_string(&parser, reinterpret_cast<const unsigned char*>(text.data()),
                                text.size());
-  YamlTreeBuilder builder;
+  YamlTreeBuilder builder(take);
   for (bool is_done = false; !is_done;) {
     yaml_event_t event;
     if (yaml_parser_parse(&parser, &event) == 0) return error_of(parser);
@@ -338,7 +344,7 @@ Result<YamlNode> parse_yaml_strictly(std::string_view text) {
   return builder.take();
 }
 
-Result<YamlNode> parse_yaml(std::string_view bytes) {
+Result<YamlNode> parse_yaml(std::string_view bytes, const TakeYamlItem& take) {
   std::string text = decode_saved_text(bytes).text;
   // A disguise takes four bytes, in each of several copies.
   constexpr size_t disguised_max = 1'000'000;
@@ -349,7 +355,11 @@ Result<YamlNode> parse_yaml(std::string_view bytes) {
     text = with_changed_characters(
         text, [](char32_t c) { return needs_disguise(c) ? c + disguise_plane : c; });
   }
-  Result<YamlNode> root = parse_yaml_strictly(text);
+  const TakeYamlItem take_undisguised = [&take](YamlNode item) {
+    remove_disguises(item);
+    take(std::move(item));
+  };
+  Result<YamlNode> root = parse_yaml_strictly(text, is_disguised && take ? take_undisguised : take);
   if (root && is_disguised) remove_disguises(*root);
   const size_t tab = root ? 0 : line_with_tab(text);
   if (tab == 0) return root;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -55,13 +56,17 @@ struct YamlMember {
   std::shared_ptr<const YamlNode> complex_key = {};
 };
 
+// If the document is a list, this gets each item, and the result has none. A tree takes twenty
+// times the size of its text.
+using TakeYamlItem = std::function<void(YamlNode)>;
+
 // Returns the first document of a text in UTF-8; null for an empty one. Errors are worded like
 // those of Go's library: "yaml: line 3: ...".
-Result<YamlNode> parse_yaml_strictly(std::string_view text);
+Result<YamlNode> parse_yaml_strictly(std::string_view text, const TakeYamlItem& take = nullptr);
 
 // The same for a file as people save it (see saved_text.h). It may contain control characters, and
 // the error points out a tab that indents a line.
-Result<YamlNode> parse_yaml(std::string_view bytes);
+Result<YamlNode> parse_yaml(std::string_view bytes, const TakeYamlItem& take = nullptr);
 
 // Returns the boolean value of a scalar, or nothing. If a boolean is expected, Go's library also
 // accepts the words of YAML 1.1, such as `yes` and `off`, unless they are quoted.

@@ -174,12 +174,17 @@ Result<std::vector<TargetGroup>> read_json_groups(std::string_view text, GroupOr
 
 Result<std::vector<TargetGroup>> read_yaml_groups(const std::string& text, GroupOrigin origin) {
   GroupsBuilder groups(origin, text.size());
-  TRY(const YamlNode root, parse_yaml(text));
-  if (!root.is_null() && !root.is_list()) return fail("a list of target groups is expected");
-  for (const YamlNode& node : root.items) {
+  const auto add = [&groups](const YamlNode& node) -> Result<> {
     TRY(const auto group, read_yaml_group(node));
-    TRY(groups.add(group));
-  }
+    return groups.add(group);
+  };
+  // A mistake in the syntax is reported first, wherever it stands.
+  Result<> added;
+  TRY(const YamlNode root, parse_yaml(text, [&](const YamlNode& node) {
+        if (added) added = add(node);
+      }));
+  if (!root.is_null() && !root.is_list()) return fail("a list of target groups is expected");
+  TRY(std::move(added));
   return groups.take();
 }
 

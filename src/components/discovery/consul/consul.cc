@@ -1,5 +1,6 @@
 // discovery.consul makes targets of the services that are registered with Consul. Consul is asked
 // to answer when something has changed, so that changes are seen at once.
+#include "base/memory/target_room.h"
 #include "base/text.h"
 #include "components/discovery/shared/consul_client.h"
 #include "components/discovery/shared/refresh.h"
@@ -87,6 +88,9 @@ class Consul final : public Discoverer {
   Task<> watch_service(std::string name, TargetSink* sink, StopToken stop);
   // Waits between two requests of either watch.
   Task<> pause(SteadyTime started, bool has_failed, StopToken stop) const;
+  Result<> take_instances(const std::string& name, const JsonDocument& answer, TargetSink* sink);
+  Result<> find_room(const std::string& name, size_t targets);
+  void report(Result<> result, TargetSink* sink) const;
   Result<> add_targets(const JsonDocument& answer, TargetGroup& service) const;
   // Fails, and changes nothing, if the answer isn't a list of services.
   Result<> take_services(const JsonDocument& answer, TargetSink* sink, TaskGroup* tasks);
@@ -105,6 +109,11 @@ class Consul final : public Discoverer {
   // The services that are watched.
   std::map<std::string, StopSource, std::less<>> services_;
   bool has_published_ = false;
+  static constexpr size_t target_bytes = 1 << 10;
+  TargetRoom room_{target_bytes};
+  std::map<std::string, size_t> targets_of_service_;
+  size_t targets_ = 0;
+  std::set<std::string> waiting_;  // The services whose new instances have found no memory.
 };
 
 constexpr std::string_view service_label = "__meta_consul_service";
@@ -203,7 +212,7 @@ Task<> Consul::watch_catalog(TargetSink* sink, TaskGroup* tasks, StopToken stop)
       Result<> taken;
       if (is_news(*answer, index)) taken = take_services(answer->document, sink, tasks);
       index = next_index(*answer, index, taken);
-      sink->report(std::move(taken));
+      report(std::move(taken), sink);
     }
     co_await pause(started, has_failed, stop);
   }
@@ -231,6 +240,8 @@ Result<> Consul::take_services(const JsonDocument& answer, TargetSink* sink, Tas
     if (present.contains(entry.first)) return false;
     entry.second.request_stop();
     gone.push_back({entry.first, {}});
+    if (const auto known = targets_of_service_.extract(entry.first)) targets_ -= known.mapped();
+    waiting_.erase(entry.first);
     return true;
   });
   if (!gone.empty() || services_.empty()) publish(std::move(gone), sink);
@@ -293,6 +304,37 @@ Result<> Consul::add_targets(const JsonDocument& answer, TargetGroup& service) c
   return answer.check();
 }
 
+Result<> Consul::find_room(const std::string& name, size_t targets) {
+  size_t& present = targets_of_service_[name];
+  room_.begin(targets_);
+  for (size_t i = present; i < targets; ++i) {
+    if (room_.admit()) continue;
+    if (waiting_.insert(name).second)
+      context_.logger.warn("a service keeps its former targets, because memory is short",
+                           {{"service", name}});
+    return fail("memory is short", ErrorKind::full);
+  }
+  waiting_.erase(name);
+  targets_ = targets_ - std::exchange(present, targets) + targets;
+  return {};
+}
+
+Result<> Consul::take_instances(const std::string& name, const JsonDocument& answer,
+                                TargetSink* sink) {
+  TRY(find_room(name, static_cast<size_t>(std::ranges::distance(answer.root().elements()))));
+  TargetGroup group{.source = name, .targets = {}};
+  TRY(add_targets(answer, group));
+  publish(single_group(std::move(group.source), std::move(group.targets)), sink);
+  return {};
+}
+
+// The success of one service mustn't hide that others are incomplete.
+void Consul::report(Result<> result, TargetSink* sink) const {
+  if (!waiting_.empty())
+    result = fail(fmt::format("{} services wait, because memory is short", waiting_.size()));
+  sink->report(std::move(result));
+}
+
 Task<> Consul::watch_service(std::string name, TargetSink* sink, StopToken stop) {
   uint64_t index = 0;
   while (!stop.stop_requested()) {
@@ -307,12 +349,11 @@ Task<> Consul::watch_service(std::string name, TargetSink* sink, StopToken stop)
     if (has_failed) {
       failed("Error refreshing service", std::move(answer).error(), *sink);
     } else if (is_news(*answer, index)) {
-      TargetGroup group{.source = name, .targets = {}};
-      auto checked = add_targets(answer->document, group);
-      index = next_index(*answer, index, checked);
-      if (checked) publish(single_group(std::move(group.source), std::move(group.targets)), sink);
-      sink->report(std::move(checked));
+      Result<> taken = take_instances(name, answer->document, sink);
+      index = next_index(*answer, index, taken);
+      report(std::move(taken), sink);
     }
+    answer = fail("");  // It takes more memory than its targets.
     co_await pause(started, has_failed, stop);
   }
 }

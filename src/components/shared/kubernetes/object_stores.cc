@@ -29,6 +29,8 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
       store.erase(known);
     } else if (known == store.end()) {
       ++counts.added;
+      // An object that replaces another one before the next pass keeps its place.
+      if (&type == role_.type && !outdated_.contains(change.key)) unmade_.insert(change.key);
       store.emplace(change.key, std::move(change.object));
     } else {
       const bool is_same = type.equal(*known->second, *change.object);
@@ -52,11 +54,20 @@ std::vector<TargetGroup> ObjectStores::make_groups(
     const std::function<bool(const std::string&)>& is_ready) {
   std::vector<TargetGroup> groups;
   groups.reserve(outdated_.size());
+  const Store& objects = stores_[role_.type];
+  std::erase_if(unmade_, [&](const std::string& key) { return !objects.contains(key); });
+  made_ = objects.size() - unmade_.size();
+  room_.begin(made_);
   std::erase_if(outdated_, [&](const std::string& key) {
-    if (is_ready && !is_ready(key)) return false;
+    if ((is_ready && !is_ready(key)) || (unmade_.contains(key) && !room_.admit())) return false;
+    made_ += unmade_.erase(key);
     groups.push_back(make_group(key));
+    // Groups differ much in size, and take their memory at once. So it is measured again and again.
+    constexpr size_t groups_per_measurement = 64;
+    if (groups.size() % groups_per_measurement == 0 && room_.waiting() == 0) room_.begin(made_);
     return true;
   });
+  room_.keep_places(made_);
   return groups;
 }
 

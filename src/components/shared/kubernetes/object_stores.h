@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/memory/target_room.h"
 #include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/roles.h"
 
@@ -31,9 +32,12 @@ class ObjectStores {
   ChangeCounts apply(const ObjectType& type, const std::string& name_space, ObjectChanges changes);
   // Returns the outdated groups of targets in their new form. Groups of deleted objects are empty.
   // `is_ready` tells for the key of an object whether everything it depends on is known; others
-  // stay outdated. Null: all are ready.
+  // stay outdated. Null: all are ready. New objects also stay so while memory is short.
   std::vector<TargetGroup> make_groups(
       const std::function<bool(const std::string&)>& is_ready = nullptr);
+  // Returns the number of objects that the last call had no memory for.
+  size_t waiting() const { return room_.waiting(); }
+  bool has_room_for_waiting() const { return room_.is_worth_a_pass(made_); }
 
  private:
   using Store = std::unordered_map<std::string, ClusterObjectPointer>;
@@ -46,6 +50,10 @@ class ObjectStores {
   Attachments attachments_;
   std::map<const ObjectType*, Store> stores_;
   std::set<std::string> outdated_;  // The keys of the objects whose targets must be rebuilt.
+  std::set<std::string> unmade_;    // Those of them that have never had targets.
+  size_t made_ = 0;                 // The number of the other objects.
+  static constexpr size_t group_bytes = 8 << 10;
+  TargetRoom room_{group_bytes};
   // Maps the targets of an object to the objects that they depend on, and vice versa.
   std::unordered_map<std::string, std::set<std::string>> asked_;
   std::unordered_map<std::string, std::set<std::string>> askers_;

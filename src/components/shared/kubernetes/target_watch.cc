@@ -74,6 +74,15 @@ bool TargetWatch::is_ready(std::string_view key) const {
   });
 }
 
+void TargetWatch::report_waiting() {
+  const bool is_short = stores_.waiting() > 0;
+  if (std::exchange(is_memory_short_, is_short) == is_short) return;
+  const Error problem("new objects get no targets, because memory is short", ErrorKind::full);
+  if (is_short) options_.on_failure(*options_.role.type, problem);
+  if (options_.health == nullptr) return;
+  is_short ? options_.health->fail(this, problem.message()) : options_.health->recover(this);
+}
+
 Task<> TargetWatch::run(StopToken stop) {
   std::vector<std::unique_ptr<Informer>> informers;
   TaskGroup tasks(options_.executor);
@@ -81,13 +90,16 @@ Task<> TargetWatch::run(StopToken stop) {
     informers.push_back(std::make_unique<Informer>(make_informer(i)));
     tasks.spawn(informers.back()->run(stop));
   }
-  while (co_await has_news_.wait(stop) == Wake::notified) {
+  const auto pause = [this] {
+    return stores_.waiting() > 0 ? TargetRoom::pass_pause : Duration::max();
+  };
+  while (co_await has_news_.wait(stop, pause()) != Wake::stopped) {
     std::vector<News> all;
     {
       MutexLock lock(mutex_);
       all.swap(news_);
     }
-    bool has_changed = false;
+    bool has_changed = stores_.has_room_for_waiting();
     for (News& news : all) has_changed |= apply(std::move(news));
     // Groups wait until all kinds are listed, since targets would otherwise be missing or lack
     // labels.
@@ -96,10 +108,12 @@ Task<> TargetWatch::run(StopToken stop) {
     });
     if (!has_changed || is_waiting) continue;
     auto groups = stores_.make_groups([this](const std::string& key) { return is_ready(key); });
+    report_waiting();
     const bool is_complete = std::ranges::all_of(followed_, &Followed::is_known);
     // If listing is forbidden, an empty result isn't reported, because targets may exist.
     if (is_complete || !groups.empty()) options_.on_groups(std::move(groups));
   }
+  if (options_.health != nullptr) options_.health->recover(this);
   co_await tasks.join();
 }
 

@@ -56,10 +56,12 @@ class TargetWatch {
   void add_news(News news);
   bool apply(News news);
   bool is_ready(std::string_view key) const;
+  void report_waiting();
 
   Options options_;
   ObjectStores stores_;
   std::vector<Followed> followed_;
+  bool is_memory_short_ = false;
 
   Mutex mutex_;
   std::vector<News> news_ GUARDED_BY(mutex_);

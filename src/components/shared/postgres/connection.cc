@@ -192,6 +192,11 @@ Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
   return read_results();
 }
 
+// Several servers may answer at once, and whoever has asked makes something of the rows.
+bool fits_again(size_t bytes) {
+  return program_memory_limit() == 0 || resident_bytes() + bytes <= program_memory_limit();
+}
+
 Result<sql::Rows> PostgresConnection::read_results() {
   const Library& pq = library();
   constexpr size_t answer_bytes_max = 256 << 20;
@@ -206,9 +211,13 @@ Result<sql::Rows> PostgresConnection::read_results() {
     PGresult* result = pq.get_result(handle_);
     if (result == nullptr) return last;
     // The remaining rows are still read, so that the connection can be used again.
+    const size_t former_bytes = bytes;
     if (last) bytes += add_values(result, values);
     if (last && bytes > bytes_max)
       last = fail(fmt::format("the answer takes more than {} MiB", bytes_max >> 20));
+    if (last && bytes >> 20 != former_bytes >> 20 && !fits_again(bytes))
+      last = fail("there is no memory for the answer", ErrorKind::full);
+    if (!last) values = std::vector<sql::Rows::Value>();
     if (last && pq.result_status(result) != PGRES_SINGLE_TUPLE)
       last = read_result(result, std::exchange(values, {}));
     pq.clear(result);

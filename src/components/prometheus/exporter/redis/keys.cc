@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "base/text.h"
 #include "text/number_text.h"
 
@@ -279,6 +280,10 @@ std::vector<Group> largest_groups(const std::map<std::string, Group>& all, size_
 
 Task<Result<>> KeyReader::add_groups(std::string database) {
   CO_TRY(co_await select(database));
+  // A group is in the map with its name twice, and once more in the sorted list.
+  constexpr size_t group_bytes = 256;
+  const size_t bytes_max = bytes_of_share({.parts = 3, .bytes_max = size_t{2} << 30});
+  size_t bytes = 0;
   std::map<std::string, Group> groups;
   std::string cursor = "0";
   do {
@@ -291,6 +296,9 @@ Task<Result<>> KeyReader::add_groups(std::string database) {
       const Reply& found = reply.items[i];
       if (found.items.size() < 3) continue;
       Group& group = groups[found.items[0].text];
+      if (group.count == 0) bytes += group_bytes + 3 * found.items[0].text.size();
+      if (bytes > bytes_max)
+        co_return fail(fmt::format("the groups of keys take more than {} MiB", bytes_max >> 20));
       group.name = found.items[0].text;
       group.count += found.items[1].number().value_or(0);
       group.bytes += found.items[2].number().value_or(0);

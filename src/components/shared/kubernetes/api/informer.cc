@@ -2,6 +2,7 @@
 
 #include <atomic>
 
+#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "components/shared/clouds/page_tokens.h"
 #include "net/url.h"
@@ -20,6 +21,13 @@ constexpr int forbidden = 403;
 constexpr int gone = 410;
 constexpr int unprocessable = 422;
 constexpr int too_many_requests = 429;
+
+// A list is only of use as a whole. A small one is never the cause of a shortage.
+Result<> check_memory_of_list(size_t text_bytes) {
+  const uint64_t limit = program_memory_limit();
+  if (limit == 0 || text_bytes < limit / 16 || resident_bytes() < limit) return {};
+  return fail("the list doesn't fit into the memory limit; select fewer objects");
+}
 
 }  // namespace
 
@@ -111,17 +119,22 @@ class Informer::Answer {
 
 class Informer::ListAnswer final : public Answer {
  public:
-  explicit ListAnswer(const Options& options)
-      : reader_(options.type), silence_max_(options.timeouts.list) {}
+  // `listed_bytes` counts the text of all pages.
+  ListAnswer(const Options& options, size_t& listed_bytes)
+      : reader_(options.type), silence_max_(options.timeouts.list), listed_bytes_(listed_bytes) {}
   Result<ObjectList> finish() { return reader_.finish(); }
   std::string_view metadata_kind() const override { return "PartialObjectMetadataList"; }
   Duration silence_max() const override { return silence_max_; }
 
  private:
-  Result<> take_content(std::string_view piece) override { return reader_.take(piece); }
+  Result<> take_content(std::string_view piece) override {
+    TRY(check_memory_of_list(listed_bytes_ += piece.size()));
+    return reader_.take(piece);
+  }
 
   ListReader reader_;
   const Duration silence_max_;
+  size_t& listed_bytes_;
 };
 
 // Splits the response of a watch into events and reports them. During a streamed initial list,
@@ -169,6 +182,7 @@ class Informer::WatchAnswer final : public Answer {
     return std::chrono::seconds(std::uniform_int_distribution(300, 600)(informer_.random_));
   }
   Result<> take_content(std::string_view piece) override {
+    if (is_listing_) TRY(check_memory_of_list(listed_bytes_ += piece.size()));
     Result<> taken;
     for (size_t end = 0; taken && (end = piece.find('\n')) != std::string_view::npos;) {
       taken = take_line(line_ += piece.substr(0, end));
@@ -227,6 +241,7 @@ class Informer::WatchAnswer final : public Answer {
   const std::chrono::seconds duration_;
   std::atomic<bool> is_listing_;
   bool is_foreign_ = false;
+  size_t listed_bytes_ = 0;
   std::string line_;  // The incomplete last line of the response so far.
   ObjectChanges changes_;
 };
@@ -278,7 +293,13 @@ Task<> Informer::watch_from(std::string version, StopToken stop) {
 }
 
 Task<Result<ObjectList>> Informer::read_page(std::string query, StopToken stop) {
-  ListAnswer answer(options_);
+  size_t listed_bytes = 0;
+  co_return co_await read_page(std::move(query), &listed_bytes, std::move(stop));
+}
+
+Task<Result<ObjectList>> Informer::read_page(std::string query, size_t* listed_bytes,
+                                             StopToken stop) {
+  ListAnswer answer(options_, *listed_bytes);
   CO_TRY(co_await fetch(std::move(query), &answer, std::move(stop)));
   co_return answer.finish();
 }
@@ -311,11 +332,12 @@ Task<Result<>> Informer::list(StopToken stop) {
   ObjectChanges all{.is_complete = true, .changes = {}};
   std::string next;
   PageTokens tokens;
+  size_t listed_bytes = 0;
   do {
     std::string query = fmt::format("limit={}", page_size);
     // Version 0 lets the server answer from its cache, which spares etcd but disables paging.
     query += next.empty() ? "&resourceVersion=0" : "&continue=" + net::escape_query(next);
-    CO_TRY(auto page, co_await read_page(std::move(query), stop));
+    CO_TRY(auto page, co_await read_page(std::move(query), &listed_bytes, stop));
     for (ClusterObjectPointer& object : page.objects) {
       std::string key = object->key();
       all.changes.push_back({std::move(key), std::move(object)});

@@ -88,6 +88,7 @@ class Informer {
   enum class Watched : unsigned char { briefly, until_cut, to_its_end };
 
   std::string url_with(std::string query) const;
+  Task<Result<ObjectList>> read_page(std::string query, size_t* listed_bytes, StopToken stop);
   Task<Result<>> step(StopToken stop);
   Task<Result<>> list(StopToken stop);
   Task<Result<>> watch(std::string query, WatchAnswer* answer, StopToken stop);
