@@ -22,12 +22,6 @@ using Entry = wire::ExpositionParser::Entry;
 // Samples further ahead of the scrape than this are left out.
 constexpr int64_t ahead_max_ms = 10 * 60 * 1000;
 
-// Memory is looked at when so many new series have come.
-constexpr uint32_t checked_every = 256;
-
-// A receiver keeps about this much for each series whose metadata it is told.
-constexpr size_t kept_metadata_bytes = 24;
-
 // A longer unit is ignored, because each series may get it as a label.
 constexpr size_t unit_bytes_max = 1 << 10;
 
@@ -125,16 +119,6 @@ void Ingest::mark_ended(int64_t time_ms, IngestScratch& scratch) {
     scratch.samples.push_back({series, time_ms, stale_marker()});
     starts_.forget(*series);
   }
-}
-
-bool Ingest::lacks_memory(const IngestScratch& scratch) {
-  if (memory_ == nullptr || ++unchecked_ % checked_every != 0) return false;
-  // Metadata only takes its memory once the page is read, here and in the receivers.
-  const size_t told = std::max(scratch.described.size(), scratch.metadata.capacity());
-  const size_t bytes_to_come =
-      (told - scratch.metadata.capacity()) * sizeof(SeriesMetadata) +
-      std::min(scratch.described.size(), scratch.added.size()) * kept_metadata_bytes;
-  return memory_->is_at_least(MemoryLevel::over) || memory_->room() < bytes_to_come;
 }
 
 void Ingest::forget_all() {

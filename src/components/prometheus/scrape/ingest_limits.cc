@@ -10,6 +10,12 @@ namespace alloy::prometheus::scrape {
 
 namespace {
 
+// Memory is looked at when so many new series have come.
+constexpr uint32_t checked_every = 256;
+
+// A receiver keeps about this much for each series whose metadata it is told.
+constexpr size_t kept_metadata_bytes = 24;
+
 bool is_legacy_metric_name(std::string_view name) {
   const auto is_part = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
@@ -91,6 +97,16 @@ Result<> Ingest::check_labels(std::span<const Label> labels, IngestCounts& count
     }
   }
   return {};
+}
+
+bool Ingest::lacks_memory(const IngestScratch& scratch) {
+  if (memory_ == nullptr || ++unchecked_ % checked_every != 0) return false;
+  // Metadata only takes its memory once the page is read, here and in the receivers.
+  const size_t told = std::max(scratch.described.size(), scratch.metadata.capacity());
+  const size_t bytes_to_come =
+      (told - scratch.metadata.capacity()) * sizeof(SeriesMetadata) +
+      std::min(scratch.described.size(), scratch.added.size()) * kept_metadata_bytes;
+  return memory_->is_at_least(MemoryLevel::over) || memory_->room() < bytes_to_come;
 }
 
 }  // namespace alloy::prometheus::scrape
