@@ -123,7 +123,7 @@ class Schedule {
   std::map<std::string, Line> lines_;  // The key is the tenant.
   Line unqueued_;  // This line never counts as down, because clients wait for its requests.
   TenantTimes horizon_;
-  bool has_tenants_ = false;  // Otherwise, nothing behind a request that waits could be sent.
+  bool has_tenants_ = false;  // Without tenants, nothing can pass a request that waits.
   uint64_t last_number_ = 0;
   uint64_t deliveries_ = 0;
   double failure_share_ = 0;  // See Retries::Others.

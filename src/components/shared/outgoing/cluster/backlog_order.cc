@@ -161,18 +161,23 @@ Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
   if (to_probe_.empty() && clock.steady() >= next_probe_) {
     to_probe_ = tenants_to_probe();
     next_probe_ = clock.steady() + probe_pause;
+    was_any_taken_ = std::exchange(is_any_taken_, false);
   }
   // The horizon stands still meanwhile, so further tenants are left for the next call.
   const SteadyTime end = clock.steady() + pause_max;
+  std::set<std::optional<std::string>> refused;
   for (; !to_probe_.empty() && clock.steady() < end; to_probe_.pop_back()) {
-    if (!co_await is_refused(to_probe_.back(), stop)) {
-      is_up_until_ = clock.steady() + 2 * probe_after;
-      continue;
+    if (co_await is_refused(to_probe_.back(), stop)) {
+      refused.insert(to_probe_.back());
+    } else {
+      is_any_taken_ = true;
     }
-    for (auto& [peer, progress] : peers_)
-      if (peer.tenant == to_probe_.back() || clock.steady() > is_up_until_)
-        progress.unchanged_since = clock.steady();
   }
+  if (refused.empty()) co_return;
+  const bool is_all_down = !is_any_taken_ && !was_any_taken_;
+  const SteadyTime now = clock.steady();
+  for (auto& [peer, progress] : peers_)
+    if (is_all_down || refused.contains(peer.tenant)) progress.unchanged_since = now;
 }
 
 bool BacklogOrder::is_awaited(const Progress& progress) const {

@@ -76,8 +76,9 @@ class BacklogOrder {
   bool has_warned_ = false;
   std::vector<std::string> to_probe_;
   SteadyTime next_probe_ = SteadyTime::min();
-  // Until then, a refusal is only about its tenant, because another one has just been taken.
-  SteadyTime is_up_until_ = SteadyTime::min();
+  // These tell whether the endpoint has taken a probe in this round of probes, and in the last.
+  bool is_any_taken_ = false;
+  bool was_any_taken_ = false;
   Cluster::Subscription replying_;
   Cluster::Subscription following_;
 };

@@ -184,6 +184,7 @@ TEST_CASE_FIXTURE(OrderedNode,
   log->append({}, "a");
   start();
   CHECK(eventually(100ms, [&] { return sender->records_pending() == 1; }));
+  CHECK_FALSE(sender->backlogs().contains("a"));
 }
 
 TEST_CASE_FIXTURE(OrderedNode, "every tenant waits for records that another node hasn't read") {
