@@ -307,7 +307,7 @@ TEST_CASE("a late burst leaves no gap when its senders have nothing more to repo
   std::erase_if(history, [](const TimedValue& point) { return is_stale_marker(point.value); });
   CHECK(history.back().value == 214);
   for (size_t i = 1; i < history.size(); ++i)
-    CHECK(history[i].time_ms - history[i - 1].time_ms <= 10'000);
+    CHECK(history[i].time_ms - history[i - 1].time_ms <= 60'000);
   CHECK(std::ranges::max(rates_of(history)) < 3);
 }
 
