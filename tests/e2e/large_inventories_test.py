@@ -49,8 +49,8 @@ class LargeInventories(Story):
         components = json.loads(http(self.alloy.url("/api/v0/web/components"))[1])
         return next(each["health"]["message"] for each in components if each["localID"] == name)
 
-    def has_kept_target(self):
-        return "__address__" in json.dumps(self.alloy.component("discovery.relabel.last").get("exports"))
+    def kept_targets(self):
+        return json.dumps(self.alloy.component("discovery.relabel.last")["exports"])
 
     def pods(self, count, containers):
         api = self.enter(KubernetesApi())
@@ -62,12 +62,21 @@ class LargeInventories(Story):
 
     def test_pods_that_do_not_fit_wait_until_others_are_gone(self):
         api, config = self.pods(6_000, containers=8)
-        self.start(config + KEPT % ("discovery.kubernetes", "__meta_kubernetes_pod_name", "p05999"))
+        kept = KEPT % ("discovery.kubernetes", "__meta_kubernetes_pod_name", "p00000|p05999")
+        self.start(config + kept)
+        eventually(lambda: "p05999" in self.kept_targets(), 30, "the newest pod")
+        self.assertNotIn("p00000", self.kept_targets())
         self.check("new objects get no targets, because memory is short")
-        self.assertFalse(self.has_kept_target())
-        for i in range(5_900):
+        self.assertIn("memory is short", self.health("discovery.kubernetes.d"))
+        # Only a new list tells that they are gone, and it has to stand beside the former one.
+        with api.lock:
+            api.objects[PODS] = {name: pod for name, pod in api.objects[PODS].items() if name < "p03000"}
+            api.version += 1
+        api.forget()
+        eventually(lambda: "p05999" not in self.kept_targets(), 30, "the second list")
+        for i in range(100, 3_000):
             api.remove(PODS, f"p{i:05}")
-        eventually(self.has_kept_target, 30, "the last pod")
+        eventually(lambda: "p00000" in self.kept_targets(), 30, "the oldest pod")
         eventually(lambda: "memory" not in self.health("discovery.kubernetes.d"))
 
     def test_a_list_that_does_not_fit_fails(self):
@@ -78,12 +87,13 @@ class LargeInventories(Story):
         self.start(f'discovery.consul "d" {{\nserver = "{self.enter(Server(Consul)).address}"\ndatacenter = "d"\n}}\n')
         self.check("a service keeps its former targets, because memory is short")
         eventually(lambda: "services wait" in self.health("discovery.consul.d"))
+        self.check_peak()
 
     def test_a_large_file_of_targets_is_read_group_by_group(self):
         file = self.folder / "targets.yml"
         file.write_text("".join(f"- targets: [h{i}]\n  labels:\n" + "".join(f"    l{k}: v{i}\n" for k in range(8)) for i in range(40_000)))
         self.start(f'discovery.file "d" {{ files = ["{file}"] }}\n' + KEPT % ("discovery.file", "l0", "v39999"))
-        eventually(self.has_kept_target, 30, "the last group")
+        eventually(lambda: "v39999" in self.kept_targets(), 30, "the last group")
         self.check_peak()
 
     @unittest.skipUnless(has("redis-server", "redis-cli"), "needs redis-server")

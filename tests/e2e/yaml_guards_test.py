@@ -48,12 +48,13 @@ class OtelStory(Story):
 class References(OtelStory):
     def test_an_error_that_ignores_case_shows_the_reference(self):
         self.start(SERVICE + TOKEN + "a\n" + self.receiver)
-        (self.folder / "action").write_text("Hunter2: [x")
         processor = f"processors: {{attributes: {{actions: [{{key: a, action: '${{file:{self.folder}/action}}'}}]}}}}\n"
         self.file.write_text(processor + SERVICE.replace("exporters: [debug]", "processors: [attributes], exporters: [debug]") + TOKEN + "a\n" + self.receiver)
-        shown = http(f"http://{self.address}/-/reload", method="POST")[1]
-        self.assertIn('unsupported action "${file:', shown)
-        self.assertNotIn("hunter2", shown.lower())
+        for value in ("Hunter2: [x", "Zebra"):
+            (self.folder / "action").write_text(value)
+            shown = http(f"http://{self.address}/-/reload", method="POST")[1]
+            self.assertIn('unsupported action "${file:', shown)
+            self.assertNotIn(value.lower(), shown.lower())
 
     def test_the_beginning_of_a_token_in_a_file_that_stays_open_does_not_become_valid(self):
         token = self.folder / "token"

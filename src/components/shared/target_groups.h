@@ -25,6 +25,7 @@ class TargetGroups {
   bool replace(std::vector<TargetGroup> groups);
   // The targets of all groups, ordered by source.
   std::vector<Target> list() const;
+  size_t size() const { return groups_.size(); }
 
  private:
   bool put(TargetGroup group);

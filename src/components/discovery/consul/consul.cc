@@ -149,6 +149,8 @@ Task<> Consul::run(TargetSink& sink, StopToken stop) {
     failed("Error retrieving datacenter name", std::move(found).error(), sink);
     if (co_await context_.clock.sleep(consul_retry, stop) != Wake::elapsed) co_return;
   }
+  // The targets of former arguments give way to the new ones.
+  room_.keep_places(sink.list().size());
   TaskGroup tasks(context_.strand, TaskGroup::Strands::shared);
   if (arguments_.services.empty() || !arguments_.tags.empty()) {
     tasks.spawn(watch_catalog(&sink, &tasks, stop));
@@ -305,9 +307,8 @@ Result<> Consul::add_targets(const JsonDocument& answer, TargetGroup& service) c
 }
 
 Result<> Consul::find_room(const std::string& name, size_t targets) {
-  size_t& present = targets_of_service_[name];
   room_.begin(targets_);
-  for (size_t i = present; i < targets; ++i) {
+  for (size_t i = targets_of_service_[name]; i < targets; ++i) {
     if (room_.admit()) continue;
     if (waiting_.insert(name).second)
       context_.logger.warn("a service keeps its former targets, because memory is short",
@@ -315,7 +316,6 @@ Result<> Consul::find_room(const std::string& name, size_t targets) {
     return fail("memory is short", ErrorKind::full);
   }
   waiting_.erase(name);
-  targets_ = targets_ - std::exchange(present, targets) + targets;
   return {};
 }
 
@@ -324,6 +324,8 @@ Result<> Consul::take_instances(const std::string& name, const JsonDocument& ans
   TRY(find_room(name, static_cast<size_t>(std::ranges::distance(answer.root().elements()))));
   TargetGroup group{.source = name, .targets = {}};
   TRY(add_targets(answer, group));
+  targets_ -= std::exchange(targets_of_service_[name], group.targets.size());
+  room_.keep_places(targets_ += group.targets.size());
   publish(single_group(std::move(group.source), std::move(group.targets)), sink);
   return {};
 }
@@ -353,7 +355,7 @@ Task<> Consul::watch_service(std::string name, TargetSink* sink, StopToken stop)
       index = next_index(*answer, index, taken);
       report(std::move(taken), sink);
     }
-    answer = fail("");  // It takes more memory than its targets.
+    answer = fail("it has been read");  // This frees it, since it is larger than its targets.
     co_await pause(started, has_failed, stop);
   }
 }

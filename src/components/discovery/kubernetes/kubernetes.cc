@@ -174,7 +174,9 @@ Task<> Kubernetes::run(TargetSink& sink, StopToken stop) {
              context_.logger.warn("failed to list or watch objects",
                                   {{"resource", type.plural}, {"err", error}});
            },
-       .health = &health_});
+       .health = &health_,
+       .logger = context_.logger,
+       .former_groups = sink.group_count()});
   co_await watch.run(std::move(stop));
 }
 

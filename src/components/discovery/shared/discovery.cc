@@ -63,6 +63,11 @@ std::vector<Target> TargetSink::list() const {
   return groups_.list();
 }
 
+size_t TargetSink::group_count() const {
+  MutexLock lock(mutex_);
+  return groups_.size();
+}
+
 std::optional<Error> TargetSink::problem() const {
   MutexLock lock(mutex_);
   return problem_;

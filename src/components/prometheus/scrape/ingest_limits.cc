@@ -1,4 +1,4 @@
-// Checks the labels of a series, and the number of lines.
+// Checks the labels of a series, the number of lines, and the memory.
 #include <algorithm>
 
 #include <fmt/format.h>

@@ -1,6 +1,7 @@
 // Objects, and the targets that follow from them.
 #include "components/shared/kubernetes/object_stores.h"
 
+#include <algorithm>
 #include <unordered_set>
 
 namespace alloy::discovery::kubernetes {
@@ -18,6 +19,7 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
       if (present.contains(key)) return false;
       ++counts.deleted;
       mark(type, key);
+      if (&type == role_.type) forget_unmade(key);
       return true;
     });
   }
@@ -27,10 +29,16 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
       if (known == store.end()) continue;
       ++counts.deleted;
       store.erase(known);
+      mark(type, change.key);
+      if (&type == role_.type) forget_unmade(change.key);
+      continue;
     } else if (known == store.end()) {
       ++counts.added;
       // An object that replaces another one before the next pass keeps its place.
-      if (&type == role_.type && !outdated_.contains(change.key)) unmade_.insert(change.key);
+      if (&type == role_.type && !outdated_.contains(change.key)) {
+        unmade_.push_front(change.key);
+        place_in_unmade_.emplace(unmade_.front(), unmade_.begin());
+      }
       store.emplace(change.key, std::move(change.object));
     } else {
       const bool is_same = type.equal(*known->second, *change.object);
@@ -45,7 +53,7 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
 }
 
 void ObjectStores::mark(const ObjectType& type, const std::string& key) {
-  if (&type == role_.type) outdated_.insert(key);
+  if (&type == role_.type && !place_in_unmade_.contains(key)) outdated_.insert(key);
   const auto found = askers_.find(Lookup::name_of(type, key));
   if (found != askers_.end()) outdated_.insert(found->second.begin(), found->second.end());
 }
@@ -54,21 +62,30 @@ std::vector<TargetGroup> ObjectStores::make_groups(
     const std::function<bool(const std::string&)>& is_ready) {
   std::vector<TargetGroup> groups;
   groups.reserve(outdated_.size());
-  const Store& objects = stores_[role_.type];
-  std::erase_if(unmade_, [&](const std::string& key) { return !objects.contains(key); });
-  made_ = objects.size() - unmade_.size();
-  room_.begin(made_);
   std::erase_if(outdated_, [&](const std::string& key) {
-    if ((is_ready && !is_ready(key)) || (unmade_.contains(key) && !room_.admit())) return false;
-    made_ += unmade_.erase(key);
+    if (is_ready && !is_ready(key)) return false;
     groups.push_back(make_group(key));
-    // Groups differ much in size, and take their memory at once. So it is measured again and again.
-    constexpr size_t groups_per_measurement = 64;
-    if (groups.size() % groups_per_measurement == 0 && room_.waiting() == 0) room_.begin(made_);
     return true;
   });
-  room_.keep_places(made_);
+  const auto made = [this] { return stores_[role_.type].size() - unmade_.size(); };
+  room_.begin(made());
+  for (auto next = unmade_.begin(); next != unmade_.end();) {
+    const std::string& key = *next++;
+    if (is_ready && !is_ready(key)) continue;
+    if (!room_.admit()) break;
+    groups.push_back(make_group(key));
+    forget_unmade(key);
+    // Groups differ much in size, and take their memory at once. So it is measured again and again.
+    constexpr size_t groups_per_measurement = 64;
+    if (groups.size() % groups_per_measurement == 0) room_.begin(made());
+  }
+  room_.keep_places(made());
+  std::ranges::sort(groups, {}, &TargetGroup::source);
   return groups;
+}
+
+void ObjectStores::forget_unmade(const std::string& key) {
+  if (const auto place = place_in_unmade_.extract(key)) unmade_.erase(place.mapped());
 }
 
 TargetGroup ObjectStores::make_group(const std::string& key) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <set>
 #include <string>
@@ -35,14 +36,16 @@ class ObjectStores {
   // stay outdated. Null: all are ready. New objects also stay so while memory is short.
   std::vector<TargetGroup> make_groups(
       const std::function<bool(const std::string&)>& is_ready = nullptr);
-  // Returns the number of objects that the last call had no memory for.
-  size_t waiting() const { return room_.waiting(); }
-  bool has_room_for_waiting() const { return room_.is_worth_a_pass(made_); }
+  // Tells whether the last call had no memory for some object.
+  bool is_memory_short() const { return room_.waiting() > 0; }
+  // So many groups replace those of a predecessor, and get their targets in any case.
+  void keep_places(size_t groups) { room_.keep_places(groups); }
 
  private:
   using Store = std::unordered_map<std::string, ClusterObjectPointer>;
 
   void mark(const ObjectType& type, const std::string& key);
+  void forget_unmade(const std::string& key);
   TargetGroup make_group(const std::string& key);
   void remember(const std::string& key, std::set<std::string> asked);
 
@@ -50,8 +53,10 @@ class ObjectStores {
   Attachments attachments_;
   std::map<const ObjectType*, Store> stores_;
   std::set<std::string> outdated_;  // The keys of the objects whose targets must be rebuilt.
-  std::set<std::string> unmade_;    // Those of them that have never had targets.
-  size_t made_ = 0;                 // The number of the other objects.
+  // The keys of the objects that have never had targets. The newest comes first, so that the place
+  // of a pod goes to its successor.
+  std::list<std::string> unmade_;
+  std::unordered_map<std::string_view, std::list<std::string>::iterator> place_in_unmade_;
   static constexpr size_t group_bytes = 8 << 10;
   TargetRoom room_{group_bytes};
   // Maps the targets of an object to the objects that they depend on, and vice versa.

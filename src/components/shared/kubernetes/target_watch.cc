@@ -7,6 +7,7 @@ namespace alloy::discovery::kubernetes {
 TargetWatch::TargetWatch(Options options)
     : options_(std::move(options)), stores_(options_.role, options_.attachments) {
   const Role& role = options_.role;
+  stores_.keep_places(options_.former_groups);
   follow(*role.type);
   if (role.needs_pods_and_services) {
     follow(service_type);
@@ -75,12 +76,12 @@ bool TargetWatch::is_ready(std::string_view key) const {
 }
 
 void TargetWatch::report_waiting() {
-  const bool is_short = stores_.waiting() > 0;
+  const bool is_short = stores_.is_memory_short();
   if (std::exchange(is_memory_short_, is_short) == is_short) return;
-  const Error problem("new objects get no targets, because memory is short", ErrorKind::full);
-  if (is_short) options_.on_failure(*options_.role.type, problem);
+  const std::string problem = "new objects get no targets, because memory is short";
+  if (is_short) options_.logger.warn(problem, {{"resource", options_.role.type->plural}});
   if (options_.health == nullptr) return;
-  is_short ? options_.health->fail(this, problem.message()) : options_.health->recover(this);
+  is_short ? options_.health->fail(this, problem) : options_.health->recover(this);
 }
 
 Task<> TargetWatch::run(StopToken stop) {
@@ -91,7 +92,7 @@ Task<> TargetWatch::run(StopToken stop) {
     tasks.spawn(informers.back()->run(stop));
   }
   const auto pause = [this] {
-    return stores_.waiting() > 0 ? TargetRoom::pass_pause : Duration::max();
+    return stores_.is_memory_short() ? TargetRoom::pass_pause : Duration::max();
   };
   while (co_await has_news_.wait(stop, pause()) != Wake::stopped) {
     std::vector<News> all;
@@ -99,7 +100,7 @@ Task<> TargetWatch::run(StopToken stop) {
       MutexLock lock(mutex_);
       all.swap(news_);
     }
-    bool has_changed = stores_.has_room_for_waiting();
+    bool has_changed = stores_.is_memory_short();
     for (News& news : all) has_changed |= apply(std::move(news));
     // Groups wait until all kinds are listed, since targets would otherwise be missing or lack
     // labels.

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/log.h"
 #include "base/mutex.h"
 #include "components/shared/kubernetes/api/informer.h"
 #include "components/shared/kubernetes/object_stores.h"
@@ -32,6 +33,8 @@ class TargetWatch {
     // This callback may run on any thread.
     std::function<void(const ObjectType&, const Error&)> on_failure;
     ApiHealth* health = nullptr;
+    Logger logger = {};
+    size_t former_groups = 0;  // See ObjectStores::keep_places().
   };
   explicit TargetWatch(Options options);
 

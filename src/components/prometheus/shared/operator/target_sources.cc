@@ -161,7 +161,8 @@ Task<> TargetSources::watch(Source* source, SourceKey key) {
              options_.logger.warn("failed to list or watch objects",
                                   {{"resource", type.plural}, {"err", error}});
            },
-       .health = &health_});
+       .health = &health_,
+       .logger = options_.logger});
   co_await watch.run(source->stop.get_token());
   source->has_ended = true;
 }

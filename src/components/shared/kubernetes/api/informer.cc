@@ -22,13 +22,6 @@ constexpr int gone = 410;
 constexpr int unprocessable = 422;
 constexpr int too_many_requests = 429;
 
-// A list is only of use as a whole. A small one is never the cause of a shortage.
-Result<> check_memory_of_list(size_t text_bytes) {
-  const uint64_t limit = program_memory_limit();
-  if (limit == 0 || text_bytes < limit / 16 || resident_bytes() < limit) return {};
-  return fail("the list doesn't fit into the memory limit; select fewer objects");
-}
-
 }  // namespace
 
 Error status_error(int status, std::string_view status_line, std::string_view body) {
@@ -119,22 +112,23 @@ class Informer::Answer {
 
 class Informer::ListAnswer final : public Answer {
  public:
-  // `listed_bytes` counts the text of all pages.
-  ListAnswer(const Options& options, size_t& listed_bytes)
-      : reader_(options.type), silence_max_(options.timeouts.list), listed_bytes_(listed_bytes) {}
+  explicit ListAnswer(Informer& informer)
+      : informer_(informer),
+        reader_(informer.options_.type),
+        silence_max_(informer.options_.timeouts.list) {}
   Result<ObjectList> finish() { return reader_.finish(); }
   std::string_view metadata_kind() const override { return "PartialObjectMetadataList"; }
   Duration silence_max() const override { return silence_max_; }
 
  private:
   Result<> take_content(std::string_view piece) override {
-    TRY(check_memory_of_list(listed_bytes_ += piece.size()));
+    TRY(informer_.count_first_list(piece.size()));
     return reader_.take(piece);
   }
 
+  Informer& informer_;
   ListReader reader_;
   const Duration silence_max_;
-  size_t& listed_bytes_;
 };
 
 // Splits the response of a watch into events and reports them. During a streamed initial list,
@@ -182,7 +176,7 @@ class Informer::WatchAnswer final : public Answer {
     return std::chrono::seconds(std::uniform_int_distribution(300, 600)(informer_.random_));
   }
   Result<> take_content(std::string_view piece) override {
-    if (is_listing_) TRY(check_memory_of_list(listed_bytes_ += piece.size()));
+    if (is_listing_) TRY(informer_.count_first_list(piece.size()));
     Result<> taken;
     for (size_t end = 0; taken && (end = piece.find('\n')) != std::string_view::npos;) {
       taken = take_line(line_ += piece.substr(0, end));
@@ -224,6 +218,7 @@ class Informer::WatchAnswer final : public Answer {
   void end_list(std::string version) {
     changes_.is_complete = true;
     is_listing_ = false;
+    informer_.has_listed_ = true;
     informer_.version_ = changes_.version = std::move(version);
     informer_.recover();
     flush();
@@ -241,7 +236,6 @@ class Informer::WatchAnswer final : public Answer {
   const std::chrono::seconds duration_;
   std::atomic<bool> is_listing_;
   bool is_foreign_ = false;
-  size_t listed_bytes_ = 0;
   std::string line_;  // The incomplete last line of the response so far.
   ObjectChanges changes_;
 };
@@ -260,6 +254,16 @@ std::string Informer::url_with(std::string query) const {
   if (!options_.selectors.label.empty())
     url += "&labelSelector=" + net::escape_query(options_.selectors.label);
   return url;
+}
+
+// A list is only of use as a whole, and a small one is never the cause of a shortage. A later list
+// must not fail, because only it can tell which objects may be freed.
+Result<> Informer::count_first_list(size_t text_bytes) {
+  const uint64_t limit = program_memory_limit();
+  if (has_listed_ || !first_list_bytes_ || limit == 0) return {};
+  *first_list_bytes_ += text_bytes;
+  if (*first_list_bytes_ < limit / 16 || resident_bytes() < limit) return {};
+  return fail("the list doesn't fit into the memory limit; select fewer objects");
 }
 
 void Informer::recover() {
@@ -293,19 +297,14 @@ Task<> Informer::watch_from(std::string version, StopToken stop) {
 }
 
 Task<Result<ObjectList>> Informer::read_page(std::string query, StopToken stop) {
-  size_t listed_bytes = 0;
-  co_return co_await read_page(std::move(query), &listed_bytes, std::move(stop));
-}
-
-Task<Result<ObjectList>> Informer::read_page(std::string query, size_t* listed_bytes,
-                                             StopToken stop) {
-  ListAnswer answer(options_, *listed_bytes);
+  ListAnswer answer(*this);
   CO_TRY(co_await fetch(std::move(query), &answer, std::move(stop)));
   co_return answer.finish();
 }
 
 Task<Result<>> Informer::step(StopToken stop) {
   if (!version_ && can_stream_lists_) {
+    first_list_bytes_ = 0;
     WatchAnswer answer(*this, WatchAnswer::Begins::with_list);
     auto result = co_await watch(
         "allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&sendInitialEvents=true"
@@ -332,12 +331,12 @@ Task<Result<>> Informer::list(StopToken stop) {
   ObjectChanges all{.is_complete = true, .changes = {}};
   std::string next;
   PageTokens tokens;
-  size_t listed_bytes = 0;
+  first_list_bytes_ = 0;
   do {
     std::string query = fmt::format("limit={}", page_size);
     // Version 0 lets the server answer from its cache, which spares etcd but disables paging.
     query += next.empty() ? "&resourceVersion=0" : "&continue=" + net::escape_query(next);
-    CO_TRY(auto page, co_await read_page(std::move(query), &listed_bytes, stop));
+    CO_TRY(auto page, co_await read_page(std::move(query), stop));
     for (ClusterObjectPointer& object : page.objects) {
       std::string key = object->key();
       all.changes.push_back({std::move(key), std::move(object)});
@@ -349,6 +348,7 @@ Task<Result<>> Informer::list(StopToken stop) {
     CO_TRY(tokens.add(next));
   } while (!next.empty());
   version_ = all.version;
+  has_listed_ = true;
   options_.on_changes(std::move(all));
   co_return Result<>();
 }

@@ -88,11 +88,11 @@ class Informer {
   enum class Watched : unsigned char { briefly, until_cut, to_its_end };
 
   std::string url_with(std::string query) const;
-  Task<Result<ObjectList>> read_page(std::string query, size_t* listed_bytes, StopToken stop);
   Task<Result<>> step(StopToken stop);
   Task<Result<>> list(StopToken stop);
   Task<Result<>> watch(std::string query, WatchAnswer* answer, StopToken stop);
   Task<Result<>> fetch(std::string query, Answer* answer, StopToken stop);
+  Result<> count_first_list(size_t text_bytes);
   void recover();
 
   Options options_;
@@ -101,6 +101,8 @@ class Informer {
   // The version from which to watch; nothing if it is unknown.
   std::optional<std::string> version_;
   std::optional<std::string> failed_version_;  // The last version whose watch reported an error.
+  bool has_listed_ = false;
+  std::optional<size_t> first_list_bytes_;  // It stays empty for readers of single pages.
   bool only_watches_ = false;
   Backoff backoff_;
   Watched watched_ = Watched::briefly;
