@@ -1,4 +1,4 @@
-"""Tests processors that make much more of each point of one metric than it took in its request."""
+"""Tests components that make much more of each point of one metric than it took in its request."""
 import struct
 import unittest
 
@@ -19,6 +19,14 @@ otelcol.processor.{name} "p" {{
 }}
 otelcol.exporter.debug "out" {{ }}
 """
+EXPORTER = """
+otelcol.receiver.otlp "in" {{
+  http {{ endpoint = "127.0.0.1:{port}" }}
+  output {{ metrics = [otelcol.exporter.{name}.p.input] }}
+}}
+otelcol.exporter.{name} "p" {{ {arguments} }}
+"""
+IS_CUMULATIVE = b"\x10\x02"
 IS_DELTA = b"\x10\x01"
 
 
@@ -31,9 +39,9 @@ def times(i):
 
 
 class GrowingPoints(Story):
-    def check(self, name, arguments, data):
+    def check(self, name, arguments, data, config=CONFIG):
         port = free_port()
-        alloy = self.enter(Alloy(self.folder, CONFIG.format(port=port, name=name, arguments=arguments),
+        alloy = self.enter(Alloy(self.folder, config.format(port=port, name=name, arguments=arguments),
                                  ["--stability.level=experimental"], wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
         eventually(lambda: is_listening("tcp", port))
         request = field(1, field(2, field(2, field(1, b"m") + data)))
@@ -46,6 +54,13 @@ class GrowingPoints(Story):
             return field(1, times(i) + fixed(4, 1) + b"\x30\x06" + field(8, bucket))
 
         self.check("deltatocumulative", "", field(10, b"".join(map(point, range(40_000))) + IS_DELTA))
+
+    def test_each_byte_of_buckets_becomes_a_number(self):
+        def point(i):
+            buckets = field(8, field(2, b"\1\2" * 80))
+            return field(1, times(0) + fixed(4, 240) + buckets + field(1, field(1, b"i") + field(2, field(1, b"%d" % i))))
+
+        self.check("prometheus", "forward_to = []", field(10, b"".join(map(point, range(40_000))) + IS_CUMULATIVE), EXPORTER)
 
     def test_each_point_gets_a_resource_of_its_own(self):
         def point(i):

@@ -293,6 +293,10 @@ void Converter::add_exponential(const otlp::ExponentialHistogramDataPoint& point
     ++dropped_;
     return;
   }
+  // A bucket takes one byte in the request.
+  const size_t count =
+      point.positive.read().bucket_counts.size() + point.negative.read().bucket_counts.size();
+  if (!budget_.add_bytes(count * sizeof(int64_t))) return;
   NativeHistogram histogram;
   histogram.schema = std::min(point.scale, NativeHistogram::schema_max);
   histogram.zero_threshold = zero_threshold;
@@ -347,7 +351,9 @@ void Converter::add_metric(const otlp::Metric& metric) {
       dropped_ += data.points.size();
       return;
     }
-    for (const auto& point : data.points) add(point.read());
+    // Reading a point takes memory too.
+    for (const auto& point : data.points)
+      if (!budget_.is_exceeded()) add(point.read());
   };
   // Prometheus only has cumulative values.
   const auto is_delta = [this](const auto& data) {
@@ -442,7 +448,7 @@ void Converter::add_resource(const otlp::ResourceItems<otlp::Metric>& resource) 
     if (arguments_.include_scope_info) add_scope_info(*scope_);
     for (const auto& metric : scope.read().items) add_metric(metric.read());
   }
-  if (arguments_.include_target_info && arguments_.collector_rules)
+  if (arguments_.include_target_info && arguments_.collector_rules && !budget_.is_exceeded())
     add_collector_target_info(newest_time_ms(resource));
 }
 
