@@ -1,5 +1,6 @@
 """Tests components that make much more of each point of one metric than it took in its request."""
 import struct
+import tempfile
 import unittest
 
 from entrance_test import post
@@ -41,7 +42,7 @@ def times(i):
 class GrowingPoints(Story):
     def check(self, name, arguments, data, config=CONFIG):
         port = free_port()
-        alloy = self.enter(Alloy(self.folder, config.format(port=port, name=name, arguments=arguments),
+        alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config.format(port=port, name=name, arguments=arguments),
                                  ["--stability.level=experimental"], wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
         eventually(lambda: is_listening("tcp", port))
         request = field(1, field(2, field(2, field(1, b"m") + data)))
@@ -60,7 +61,10 @@ class GrowingPoints(Story):
             buckets = field(8, field(2, b"\1\2" * 80))
             return field(1, times(0) + fixed(4, 240) + buckets + field(1, field(1, b"i") + field(2, field(1, b"%d" % i))))
 
-        self.check("prometheus", "forward_to = []", field(10, b"".join(map(point, range(40_000))) + IS_CUMULATIVE), EXPORTER)
+        data = field(10, b"".join(map(point, range(40_000))) + IS_CUMULATIVE)
+        for name, arguments in (("prometheus", "forward_to = []"), ("prometheus_endpoint", f'endpoint = "127.0.0.1:{free_port()}"')):
+            with self.subTest(name):
+                self.check(name, arguments, data, EXPORTER)
 
     def test_each_point_gets_a_resource_of_its_own(self):
         def point(i):

@@ -2,6 +2,7 @@
 
 #include "components/otelcol/exporter/prometheus_endpoint/point_values.h"
 #include "signals/otlp/batch_cost.h"
+#include "signals/otlp/pieces.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 namespace {
@@ -63,6 +64,7 @@ class PointReader {
     if (pieces_ > before) add_target_info(identity, attributes);
   }
 
+  bool is_exceeded() const { return budget_.is_exceeded(); }
   Result<ReadRequest> finish() {
     TRY(budget_.check());
     return std::move(read_);
@@ -193,10 +195,21 @@ Result<ReadRequest> read_points(const otlp::Batch& batch, const Labelling& label
       labelling.has_resource_labels && !estimate.add_bytes(otlp::repeated_bytes(batch))) {
     TRY(estimate.check());
   }
-  Scratch scratch;
-  const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(batch.encoded, scratch);
   PointReader reader(labelling, budget, keep);
-  for (const auto& resource : metrics.read().resources) reader.add_resource(resource.read());
+  const auto read = [&reader](std::string_view encoded) {
+    Scratch scratch;
+    const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
+    for (const auto& resource : metrics.read().resources) reader.add_resource(resource.read());
+    return !reader.is_exceeded();
+  };
+  // Decoded points stay in the scratch memory, at up to forty times their size.
+  constexpr size_t decoded_bytes_max = 512 << 10;
+  if (batch.encoded.size() <= 2 * decoded_bytes_max) {
+    read(batch.encoded);
+  } else {
+    otlp::for_each_piece(batch.signal, batch.encoded, {.bytes = decoded_bytes_max},
+                         [&](const otlp::Part& piece) { return read(piece.encoded); });
+  }
   return reader.finish();
 }
 
