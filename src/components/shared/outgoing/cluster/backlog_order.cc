@@ -161,7 +161,7 @@ Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
   if (to_probe_.empty() && clock.steady() >= next_probe_) {
     to_probe_ = tenants_to_probe();
     next_probe_ = clock.steady() + probe_pause;
-    was_any_taken_ = std::exchange(is_any_taken_, false);
+    if (!to_probe_.empty()) was_any_taken_ = std::exchange(is_any_taken_, false);
   }
   // The horizon stands still meanwhile, so further tenants are left for the next call.
   const SteadyTime end = clock.steady() + pause_max;

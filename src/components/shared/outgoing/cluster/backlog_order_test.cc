@@ -18,6 +18,7 @@ class CountingBackend final : public Transport, private SendObserver {
     ++(attempt.is_empty ? probes : attempts);
     if (is_down) co_return answer_for_status(503);
     const bool is_b = (attempt.is_empty ? attempt.tenant : tenant(*attempt.record)) == "b";
+    if (is_b && attempt.is_empty && on_probe_of_b) on_probe_of_b();
     if (is_b && refuses_b) co_return answer_for_status(403);
     co_return Answer{Answer::Verdict::delivered};
   }
@@ -25,6 +26,7 @@ class CountingBackend final : public Transport, private SendObserver {
 
   std::atomic<bool> is_down = false;
   std::atomic<bool> refuses_b = false;
+  std::function<void()> on_probe_of_b;
   mutable std::atomic<size_t> attempts = 0;
   mutable std::atomic<size_t> probes = 0;
 
@@ -180,6 +182,10 @@ TEST_CASE_FIXTURE(OrderedNode,
   other_tenant = std::nullopt;
   other_oldest_ms = now_ms() - 10'000;
   backend->refuses_b = true;
+  SUBCASE("at once") {}
+  SUBCASE("after a timeout") {
+    backend->on_probe_of_b = [this] { clock.advance(30s); };
+  }
   log->append({}, "b");
   log->append({}, "a");
   start();
