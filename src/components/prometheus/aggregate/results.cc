@@ -8,6 +8,8 @@ namespace {
 
 // All results of a silent sender may be filled in at once, so they get few points.
 constexpr int64_t filling_step_min_ms = 60'000;
+// A backend may refuse older points.
+constexpr int64_t filled_max_ms = 15 * 60'000;
 
 // Interpolates between the two nearest values, as PromQL's quantile() does.
 double quantile_of(std::vector<double>& values, double rank) {
@@ -117,11 +119,11 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   add_intervals(subject, closing);
   // The result has waited for its silent series. No query would see an increase across that gap.
   // The parts of a histogram are left out, since only some of them would get points.
-  if (closing.makes_up && progress.is_open && !group.is_part) {
+  if (closing.makes_up && closing.last_ms != never && progress.is_open && !group.is_part) {
     const Timing& timing = subject.table.timing();
     const int64_t step_ms = timing.end_from(filling_step_min_ms);
-    for (int64_t end_ms = timing.end_from(progress.next_ms()); end_ms < closing.last_ms;
-         end_ms += step_ms) {
+    const int64_t from_ms = std::max(progress.next_ms(), closing.last_ms - filled_max_ms);
+    for (int64_t end_ms = timing.end_from(from_ms); end_ms < closing.last_ms; end_ms += step_ms) {
       InputValues none;
       add_point(subject, end_ms, progress.take_until(end_ms), none);
     }
