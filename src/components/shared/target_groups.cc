@@ -82,6 +82,12 @@ std::vector<Target> TargetGroups::list() const {
   return all;
 }
 
+std::set<std::string> TargetGroups::sources() const {
+  std::set<std::string> all;
+  for (const auto& [source, targets] : groups_) all.insert(all.end(), source);
+  return all;
+}
+
 Target TargetBuilder::build() {
   constexpr size_t target_bytes = 96;
   constexpr size_t label_bytes = 8;

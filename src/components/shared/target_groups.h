@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,7 +26,7 @@ class TargetGroups {
   bool replace(std::vector<TargetGroup> groups);
   // The targets of all groups, ordered by source.
   std::vector<Target> list() const;
-  size_t size() const { return groups_.size(); }
+  std::set<std::string> sources() const;
 
  private:
   bool put(TargetGroup group);

@@ -176,7 +176,7 @@ Task<> Kubernetes::run(TargetSink& sink, StopToken stop) {
            },
        .health = &health_,
        .logger = context_.logger,
-       .former_groups = sink.group_count()});
+       .former_sources = sink.sources()});
   co_await watch.run(std::move(stop));
 }
 

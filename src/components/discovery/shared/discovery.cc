@@ -63,9 +63,9 @@ std::vector<Target> TargetSink::list() const {
   return groups_.list();
 }
 
-size_t TargetSink::group_count() const {
+std::set<std::string> TargetSink::sources() const {
   MutexLock lock(mutex_);
-  return groups_.size();
+  return groups_.sources();
 }
 
 std::optional<Error> TargetSink::problem() const {

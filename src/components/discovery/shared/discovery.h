@@ -58,7 +58,7 @@ class TargetSink {
     return std::exchange(has_first_list_, false);
   }
   std::vector<Target> list() const;
-  size_t group_count() const;
+  std::set<std::string> sources() const;
   std::optional<Error> problem() const;
 
  private:

@@ -35,7 +35,8 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
     } else if (known == store.end()) {
       ++counts.added;
       // An object that replaces another one before the next pass keeps its place.
-      if (&type == role_.type && !outdated_.contains(change.key)) {
+      if (&type == role_.type && !outdated_.contains(change.key) &&
+          former_sources_.erase(std::string(role_.source_prefix) + change.key) == 0) {
         unmade_.push_front(change.key);
         place_in_unmade_.emplace(unmade_.front(), unmade_.begin());
       }

@@ -7,7 +7,7 @@ namespace alloy::discovery::kubernetes {
 TargetWatch::TargetWatch(Options options)
     : options_(std::move(options)), stores_(options_.role, options_.attachments) {
   const Role& role = options_.role;
-  stores_.keep_places(options_.former_groups);
+  stores_.keep_places(std::move(options_.former_sources));
   follow(*role.type);
   if (role.needs_pods_and_services) {
     follow(service_type);

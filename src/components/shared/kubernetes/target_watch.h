@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,7 +35,7 @@ class TargetWatch {
     std::function<void(const ObjectType&, const Error&)> on_failure;
     ApiHealth* health = nullptr;
     Logger logger = {};
-    size_t former_groups = 0;  // See ObjectStores::keep_places().
+    std::set<std::string> former_sources = {};  // See ObjectStores::keep_places().
   };
   explicit TargetWatch(Options options);
 
