@@ -93,7 +93,8 @@ TEST_CASE("a poll gets the short replies of other nodes") {
   CallingNode there(executor, "");
   here.meet(there);
   const auto brief = there.calls().reply("brief", [] { return "12"; });
-  const auto wordy = there.calls().reply("wordy", [] { return std::string(1000, 'x'); });
+  const auto wordy = there.calls().reply(
+      "wordy", [] { return std::string(ClusterPoll::reply_bytes_max + 1, 'x'); });
   CHECK(here.ask_all("brief").at("other").value_or("") == "12");
   CHECK(here.ask_all("wordy").at("other").error().kind() == ErrorKind::failed);
   CHECK(here.ask_all("absent").at("other").error().kind() == ErrorKind::not_found);
