@@ -11,6 +11,7 @@
 #include "base/system/dynamic_library.h"
 #include "components/shared/sql/authority_file.h"
 #include "net/socket/dial.h"
+#include "net/socket/dns.h"
 #include "net/tls/tls_names.h"
 
 namespace alloy::mysql {
@@ -193,6 +194,8 @@ Result<> MysqlConnection::open(const DataSource& source) {
   net::HostPort place;
   if (!is_local) {
     TRY(place, net::split_host_port(source.address, 3306));
+    // While the name server fails, the library would ask it for 30 s, and hold up a stop.
+    if (!place.host.empty()) TRY(net::lookup_host_now(place.host, net::AddressFamily::any));
   }
   // Without a path, the library uses its default socket.
   const char* const socket = is_local && !source.address.empty() ? source.address.c_str() : nullptr;
