@@ -24,7 +24,7 @@ void check_page(ServedSeries& served, TextFormat format, bool escapes_names) {
                         .is_open_metrics = format == TextFormat::open_metrics,
                         .has_timestamps = true,
                         .escapes_names = escapes_names};
-  Page pieces(served.snapshot(), style);
+  Page pieces(served, style);
   std::string page = pieces.next_piece();
   while (!pieces.is_done()) page += pieces.next_piece();
   if (format == TextFormat::prometheus) wire::ExpositionParser::with_last_newline(page);

@@ -8,12 +8,12 @@ std::string Page::next_piece() {
   const auto append_point = style_.is_protobuf ? append_point_message : append_point_text;
   std::string piece;
   while (!is_done() && piece.size() < piece_bytes) {
-    const ServedFamily& family = families_[family_];
+    const ServedFamily& family = *family_;
     if (point_ == 0) append_head(family, style_, piece);
     append_point(family, *family.points[point_], style_, piece);
     if (++point_ < family.points.size()) continue;
     point_ = 0;
-    ++family_;
+    family_ = series_.family_after(family.name);
   }
   if (is_done() && style_.is_open_metrics) piece += "# EOF\n";
   return piece;

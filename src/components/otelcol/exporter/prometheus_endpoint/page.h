@@ -2,12 +2,12 @@
 // (prometheus.io/docs/instrumenting/exposition_formats).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/protobuf.h"
-#include "components/otelcol/exporter/prometheus_endpoint/served_point.h"
+#include "components/otelcol/exporter/prometheus_endpoint/served_series.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 
@@ -21,17 +21,18 @@ struct PageStyle {
 // Makes a page piece by piece, because its lines may be far more than the points that it shows.
 class Page {
  public:
-  Page(std::vector<ServedFamily> families, PageStyle style)
-      : families_(std::move(families)), style_(style) {}
+  // The series must outlive the page.
+  Page(ServedSeries& series, PageStyle style)
+      : series_(series), style_(style), family_(series.family_after("")) {}
 
   std::string next_piece();
-  bool is_done() const { return family_ == families_.size(); }
+  bool is_done() const { return !family_; }
 
  private:
-  std::vector<ServedFamily> families_;
+  ServedSeries& series_;
   PageStyle style_;
   // These say what comes next.
-  size_t family_ = 0;
+  std::optional<ServedFamily> family_;
   size_t point_ = 0;
 };
 

@@ -176,10 +176,12 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
   // The type ends with the way of escaping that the scraper wants, but there is only this one.
   if (style.escapes_names)
     content_type = content_type.substr(0, content_type.rfind('=')) + "=underscores";
-  const auto page = std::make_shared<Page>(input->served().snapshot(), style);
-  co_return answer_in_pieces(content_type, [page, place, has_begun = false]() mutable {
+  const size_t kept_bytes = input->served().prepare_scrape();
+  const auto page = std::make_shared<Page>(input->served(), style);
+  const auto next = [input, page, place, has_begun = false]() mutable {
     return std::exchange(has_begun, true) && page->is_done() ? "" : page->next_piece();
-  });
+  };
+  co_return answer_in_pieces(content_type, next, kept_bytes);
 }
 
 class Endpoint final : public AwaitingComponentWith<Arguments, ConsumerExports>,

@@ -39,6 +39,14 @@ std::string_view field_of(std::string_view message, uint32_t number) {
   return {};
 }
 
+std::string scraped_names(exporter_prometheus_endpoint::ServedSeries& served) {
+  served.prepare_scrape();
+  std::string names;
+  for (auto family = served.family_after(""); family; family = served.family_after(family->name))
+    names += family->name;
+  return names;
+}
+
 void add_histogram(exporter_prometheus_endpoint::ServedSeries& served, const char* name,
                    exporter_prometheus_endpoint::ServedSeries::Dropped& dropped) {
   const std::string encoded = histogram_with_long_label(1000, 7, name);
@@ -132,9 +140,9 @@ TEST_CASE("a large page takes no new series while memory is short") {
   used = 0;
   clock.advance(1s);
   add("b");
-  CHECK(served.snapshot().size() == 2);
+  CHECK(scraped_names(served) == "ab");
   // Neither input nor a scrape has to come for the series to expire.
-  const std::weak_ptr<const LabelledPoint> point = served.snapshot().at(0).points.at(0);
+  const std::weak_ptr<const LabelledPoint> point = served.family_after("")->points.at(0);
   clock.advance(1min);
   served.sweep();
   CHECK(point.expired());
@@ -149,10 +157,10 @@ TEST_CASE("a full page takes new values, and new series when old ones have expir
   const auto add = [&](const char* name) { add_histogram(served, name, dropped); };
   for (const char* name : {"a", "b", "c", "a", "b"}) add(name);
   CHECK(dropped.page_full == 1);
-  CHECK(served.snapshot().size() == 2);
+  CHECK(scraped_names(served) == "ab");
   clock.advance(1min);
   add("c");
-  CHECK(served.snapshot().at(0).name == "c");
+  CHECK(scraped_names(served) == "c");
 }
 
 TEST_CASE("a served name follows the strategy") {

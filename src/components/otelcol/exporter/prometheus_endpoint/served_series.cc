@@ -89,15 +89,24 @@ void ServedSeries::clear() {
   page_bytes_ = 0;
 }
 
-std::vector<ServedFamily> ServedSeries::snapshot() {
+size_t ServedSeries::prepare_scrape() {
   const MutexLock lock(mutex_);
   remove_expired(clock_.steady());
-  std::vector<ServedFamily> all;
-  for (const auto& [name, family] : families_) {
-    all.push_back({name, family.type, family.help});
-    for (const auto& [labels, point] : family.points) all.back().points.push_back(point);
-  }
-  return all;
+  size_t points_max = 0;
+  for (const auto& [name, family] : families_)
+    points_max = std::max(points_max, family.points.size());
+  return points_max * sizeof(std::shared_ptr<const LabelledPoint>);
+}
+
+std::optional<ServedFamily> ServedSeries::family_after(std::string_view name) {
+  const MutexLock lock(mutex_);
+  const auto next = families_.upper_bound(name);
+  if (next == families_.end()) return std::nullopt;
+  const Family& family = next->second;
+  ServedFamily served{next->first, family.type, family.help};
+  served.points.reserve(family.points.size());
+  for (const auto& [labels, point] : family.points) served.points.push_back(point);
+  return served;
 }
 
 void ServedSeries::remove_expired(SteadyTime now) {

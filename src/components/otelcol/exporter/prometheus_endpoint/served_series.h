@@ -2,7 +2,7 @@
 #pragma once
 
 #include <map>
-#include <vector>
+#include <optional>
 
 #include "base/clock.h"
 #include "base/memory/memory_budget.h"
@@ -31,8 +31,10 @@ class ServedSeries {
   void clear();
   // Frees what has expired. While memory is short, no input comes that would do that.
   void sweep();
-  // Returns the families that have points, in the order of their names.
-  std::vector<ServedFamily> snapshot();
+  // Removes what has expired, and returns the bytes of the largest result of family_after().
+  size_t prepare_scrape();
+  // Returns the family whose name comes next, if there is one. So a scrape never copies them all.
+  std::optional<ServedFamily> family_after(std::string_view name);
 
  private:
   struct Family {
