@@ -200,6 +200,17 @@ class DensePushes(Story):
         self.assertEqual(send(field(1, field(2, field(2, field(1, b"m") + field(9, points + b"\x10\2"))))), 200)
         self.assertLess(peak_bytes(self.alloy.child.pid), 2 * LIMIT)
 
+    def test_a_push_of_new_series_ends_where_memory_does(self):
+        send = self.start(("otelcol.receiver.otlp", "http"), behind='otelcol.exporter.prometheus "a" { forward_to = [] }\n',
+                          limit=96 * MIB, otlp_signal="metrics")
+        statuses = set()
+        for push in range(8):
+            labels = (field(7, field(1, b"k") + field(2, field(1, b"%d-%d" % (push, i)))) for i in range(150_000))
+            points = b"".join(field(1, b"\x21" + bytes(8) + each) for each in labels)
+            statuses.add(send(field(1, field(2, field(2, field(1, b"m") + field(5, points))))))
+        self.assertEqual(statuses, {200, 503})
+        self.assertLess(peak_bytes(self.alloy.child.pid), 96 * MIB / 0.9)
+
     def test_what_small_pushes_become_waits_for_a_silent_backend_only_up_to_a_limit(self):
         backend, port = self.enter(socket.create_server(("127.0.0.1", 0))), free_port()
         alloy = self.enter(Alloy(self.folder, f"""

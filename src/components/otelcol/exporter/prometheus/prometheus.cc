@@ -46,6 +46,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
         metrics_(options.metrics),
         stability_min_(options.stability_min),
         limits_(OutputLimits::of(options.services)),
+        memory_(options.services.find<MemoryBudget>()),
         times_(store_, to_unix_milliseconds(clock_.wall())),
         owners_(options),
         fanout_(options.metrics),
@@ -149,6 +150,16 @@ class Input final : public ExportedReceiver<otlp::Batch>,
         .add(static_cast<double>(failures));
   }
 
+  // A large push comes in many batches, and only its beginning has met the receiver's check.
+  bool lacks_memory_for(const Converter& converter) const REQUIRES(mutex_) {
+    constexpr size_t harmless_series = 1000;
+    if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::full)) return false;
+    size_t new_series = 0;
+    for (const OfferedSample& sample : converter.samples())
+      if (times_.newest(*sample.series) == SeriesTimes::none) ++new_series;
+    return new_series > harmless_series;
+  }
+
   // Checking, passing on and remembering are one step. Otherwise, two batches could both pass the
   // check and then overtake each other. Returns the number of series.
   Result<size_t> pass_news(Converter& converter, const otlp::Batch& batch, Duration gc_frequency) {
@@ -163,6 +174,8 @@ class Input final : public ExportedReceiver<otlp::Batch>,
       backlog_times_.forget_all(to_unix_milliseconds(clock_.wall()));
     const SeriesTimes& times = withheld.empty() ? times_ : backlog_times_;
     const outgoing::Withholding withholding(withheld);
+    if (lacks_memory_for(converter))
+      return fail("there is no memory for so many new series", ErrorKind::full);
     OrderedSamples news(times, to_unix_milliseconds(clock_.wall()));
     for (const OfferedSample& sample : converter.samples()) news.offer(sample);
     MetricBatch made = news.batch();
@@ -186,6 +199,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   MetricRegistry& metrics_;
   const Stability stability_min_;
   const OutputLimits limits_;
+  MemoryBudget* const memory_;
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
   // These two are about the last batches, if they were withheld from some destinations.
