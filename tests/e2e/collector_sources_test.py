@@ -85,6 +85,13 @@ class Sources(CollectorStory):
         self.assertIn("/c.yaml?token=", done.stderr)
         self.assertNotIn("PRIVATE", done.stderr)
 
+    def test_a_mistake_in_a_referenced_statement_shows_no_word_of_it(self):
+        text = config("debug", {}).replace("${env:PORT}", "1").replace('"attributes"', '"transform"').replace('"actions"', '"log_statements"')
+        text = text.replace('{"key": "k", "value": "plain", "action": "insert"}', '"${env:S}"')
+        done = subprocess.run([ALLOY, "otel", "validate", f"--config={self.write('c.yaml', text)}"], env={"S": "set\nPRIVATE_WORD: }"},
+                              capture_output=True, text=True, check=False)
+        self.assertIn('unexpected token "${env:S}"', done.stderr)
+
     def test_a_stop_ends_the_download_of_a_reload(self):
         hangs, is_asked, is_over = threading.Event(), threading.Event(), threading.Event()
 

@@ -92,8 +92,13 @@ std::string MergedSources::describe(size_t line, std::string_view message) const
   for (const std::string_view mark : {"\"", "`"}) {
     std::vector<std::string_view> parts = split(text, mark.front());
     for (size_t i = 1; i + 1 < parts.size(); ++i) {
+      // A parser's token is no key of a map, so it may come from a value of any form.
+      const bool is_token = parts[i - 1].ends_with("unexpected token ") &&
+                            parts[i].size() >= distinct_bytes_min &&
+                            !shown_texts.contains(parts[i]);
       const auto found = std::ranges::find_if(replacements, [&](const Replacement& each) {
-        return !each.is_piece && is_excerpt(parts[i], line, each, shown_texts);
+        return !each.is_piece && (is_excerpt(parts[i], line, each, shown_texts) ||
+                                  (is_token && each.value.contains(parts[i])));
       });
       if (found != replacements.end()) parts[i] = found->reference;
     }
