@@ -83,6 +83,17 @@ class LargeInventories(Story):
         self.start(self.pods(30_000, containers=1)[1], limit=64 * MIB)
         self.check("the list doesn't fit into the memory limit")
 
+    def test_a_second_list_takes_no_memory_for_the_objects_of_the_first(self):
+        api, config = self.pods(12_000, containers=1)
+        self.start(config + KEPT % ("discovery.kubernetes", "__meta_kubernetes_pod_name", "p11999"), limit=96 * MIB)
+        eventually(lambda: "p11999" in self.kept_targets(), 30, "the first list")
+        with api.lock:
+            del api.objects[PODS]["p11999"]
+            api.version += 1
+        api.forget()
+        eventually(lambda: "p11999" not in self.kept_targets(), 30, "the second list")
+        self.check_peak()
+
     def test_the_services_of_consul_share_the_memory(self):
         self.start(f'discovery.consul "d" {{\nserver = "{self.enter(Server(Consul)).address}"\ndatacenter = "d"\n}}\n')
         self.check("a service keeps its former targets, because memory is short")
@@ -117,6 +128,15 @@ class LargeInventories(Story):
         queries.write_text("c:\n  query: SELECT rpad(current_database() || i, 1000, 'x') l, 1 a FROM generate_series(1, 30000) i\n"
                            "  metrics:\n  - l: {usage: LABEL}\n  - a: {usage: GAUGE}\n")
         self.start(f'prometheus.exporter.postgres "e" {{\ndata_source_names = {sources}\ncustom_queries_config_path = "{queries}"\n}}\n')
+        self.scrape("postgres")
+        self.check("there is no memory for the answer")
+
+    @unittest.skipUnless(postgres_server.PROGRAMS and has("setpriv"), "needs postgresql")
+    def test_a_single_value_is_not_copied_beyond_the_limit(self):
+        server = self.enter(postgres_server.PostgresServer(self.folder, "SELECT 1"))
+        queries = self.folder / "queries.yml"
+        queries.write_text("c:\n  query: SELECT repeat('x', 60000000) l, 1 a\n  metrics:\n  - l: {usage: LABEL}\n  - a: {usage: GAUGE}\n")
+        self.start(f'prometheus.exporter.postgres "e" {{\ndata_source_names = ["{server.url}"]\ncustom_queries_config_path = "{queries}"\n}}\n')
         self.scrape("postgres")
         self.check("there is no memory for the answer")
 

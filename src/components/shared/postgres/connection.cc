@@ -80,6 +80,7 @@ class PostgresConnection final : public sql::Connection {
   Result<> wait_for_result();
   Result<sql::Rows> read_results();
   std::unexpected<Error> problem() const {
+    if (handle_ == nullptr) return fail("the connection was closed, because an answer didn't fit");
     return fail(first_line(library().error_message(handle_)));
   }
 
@@ -111,15 +112,31 @@ Result<> PostgresConnection::open(const DataSource::Options& options) {
   return {};
 }
 
+// Several servers may answer at once, and whoever has asked makes something of the rows.
+bool fits_again(size_t bytes) {
+  return program_memory_limit() == 0 || resident_bytes() + bytes <= program_memory_limit();
+}
+
+std::unexpected<Error> no_memory() {
+  return fail("there is no memory for the answer", ErrorKind::full);
+}
+
 Result<> PostgresConnection::wait_for_result() {
   const Library& pq = library();
+  std::optional<uint64_t> resident_before;
   while (true) {
     const int unsent = pq.flush(handle_);
     if (unsent < 0) return problem();
     if (unsent == 0 && pq.is_busy(handle_) == 0) return {};
     TRY(limits_.wait_for(pq.socket(handle_),
                          static_cast<short>(unsent == 0 ? POLLIN : POLLIN | POLLOUT)));
+    if (!resident_before) resident_before = resident_bytes();
     if (pq.consume_input(handle_) == 0) return problem();
+    // The library gathers a whole row before it tells its size, and then two copies are made.
+    const uint64_t grown = std::max(resident_bytes(), *resident_before) - *resident_before;
+    if (grown >> 20 == 0 || fits_again(2 * grown)) continue;
+    pq.finish(std::exchange(handle_, nullptr));  // Nothing else frees its buffer.
+    return no_memory();
   }
 }
 
@@ -181,20 +198,16 @@ Result<sql::Rows> PostgresConnection::query(const std::string& statement) {
       std::chrono::ceil<std::chrono::milliseconds>(limits_.deadline - real_clock().steady());
   const std::string text = fmt::format("SET LOCAL statement_timeout = {}; {}",
                                        std::max<int64_t>(left.count(), 1), statement);
-  if (pq.send_query(handle_, text.c_str()) == 0) return problem();
+  if (handle_ == nullptr || pq.send_query(handle_, text.c_str()) == 0) return problem();
   return read_results();
 }
 
 // The extended protocol accepts only one statement, so quotes or comments can't hide a second one.
 Result<sql::Rows> PostgresConnection::query_one(const std::string& statement) {
-  if (library().send_one(handle_, statement.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0)
+  if (handle_ == nullptr ||
+      library().send_one(handle_, statement.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) == 0)
     return problem();
   return read_results();
-}
-
-// Several servers may answer at once, and whoever has asked makes something of the rows.
-bool fits_again(size_t bytes) {
-  return program_memory_limit() == 0 || resident_bytes() + bytes <= program_memory_limit();
 }
 
 Result<sql::Rows> PostgresConnection::read_results() {
@@ -215,8 +228,7 @@ Result<sql::Rows> PostgresConnection::read_results() {
     if (last) bytes += add_values(result, values);
     if (last && bytes > bytes_max)
       last = fail(fmt::format("the answer takes more than {} MiB", bytes_max >> 20));
-    if (last && bytes >> 20 != former_bytes >> 20 && !fits_again(bytes))
-      last = fail("there is no memory for the answer", ErrorKind::full);
+    if (last && bytes >> 20 != former_bytes >> 20 && !fits_again(bytes)) last = no_memory();
     if (!last) values = std::vector<sql::Rows::Value>();
     if (last && pq.result_status(result) != PGRES_SINGLE_TUPLE)
       last = read_result(result, std::exchange(values, {}));

@@ -114,7 +114,7 @@ class Informer::ListAnswer final : public Answer {
  public:
   explicit ListAnswer(Informer& informer)
       : informer_(informer),
-        reader_(informer.options_.type),
+        reader_(informer.options_.type, std::bind_front(&Informer::share, &informer)),
         silence_max_(informer.options_.timeouts.list) {}
   Result<ObjectList> finish() { return reader_.finish(); }
   std::string_view metadata_kind() const override { return "PartialObjectMetadataList"; }
@@ -122,7 +122,7 @@ class Informer::ListAnswer final : public Answer {
 
  private:
   Result<> take_content(std::string_view piece) override {
-    TRY(informer_.count_first_list(piece.size()));
+    TRY(informer_.count_list(piece.size()));
     return reader_.take(piece);
   }
 
@@ -176,7 +176,7 @@ class Informer::WatchAnswer final : public Answer {
     return std::chrono::seconds(std::uniform_int_distribution(300, 600)(informer_.random_));
   }
   Result<> take_content(std::string_view piece) override {
-    if (is_listing_) TRY(informer_.count_first_list(piece.size()));
+    if (is_listing_) TRY(informer_.count_list(piece.size()));
     Result<> taken;
     for (size_t end = 0; taken && (end = piece.find('\n')) != std::string_view::npos;) {
       taken = take_line(line_ += piece.substr(0, end));
@@ -201,7 +201,7 @@ class Informer::WatchAnswer final : public Answer {
       case WatchEvent::Kind::added:
       case WatchEvent::Kind::changed:
         changes_.changes.push_back({.key = event.object->key(),
-                                    .object = event.object,
+                                    .object = informer_.share(event.object),
                                     .is_new = event.kind == WatchEvent::Kind::added});
         break;
       case WatchEvent::Kind::deleted:
@@ -218,7 +218,6 @@ class Informer::WatchAnswer final : public Answer {
   void end_list(std::string version) {
     changes_.is_complete = true;
     is_listing_ = false;
-    informer_.has_listed_ = true;
     informer_.version_ = changes_.version = std::move(version);
     informer_.recover();
     flush();
@@ -228,7 +227,7 @@ class Informer::WatchAnswer final : public Answer {
     const bool has_news = !changes_.changes.empty() || changes_.is_complete ||
                           (informer_.only_watches_ && !changes_.version.empty());
     if (is_listing_ || !has_news) return;
-    informer_.options_.on_changes(std::exchange(changes_, {}));
+    informer_.pass_on(std::exchange(changes_, {}));
   }
 
   Informer& informer_;
@@ -256,14 +255,38 @@ std::string Informer::url_with(std::string query) const {
   return url;
 }
 
-// A list is only of use as a whole, and a small one is never the cause of a shortage. A later list
-// must not fail, because only it can tell which objects may be freed.
-Result<> Informer::count_first_list(size_t text_bytes) {
+void Informer::pass_on(ObjectChanges changes) {
+  if (changes.is_complete) objects_ = 0;
+  for (const ObjectChange& change : changes.changes)
+    objects_ += change.object == nullptr ? -1 : changes.is_complete || change.is_new ? 1 : 0;
+  options_.on_changes(std::move(changes));
+}
+
+// A list is only of use as a whole, and a small one is never the cause of a shortage. Neither may
+// one fail that has no more objects than the last, because only it can tell which may be freed.
+Result<> Informer::count_list(size_t text_bytes) {
   const uint64_t limit = program_memory_limit();
-  if (has_listed_ || !first_list_bytes_ || limit == 0) return {};
-  *first_list_bytes_ += text_bytes;
-  if (*first_list_bytes_ < limit / 16 || resident_bytes() < limit) return {};
+  if (!list_ || limit == 0) return {};
+  if (list_->objects >= objects_) list_->text_bytes += text_bytes;
+  if (list_->text_bytes < limit / 16 || resident_bytes() < limit) return {};
   return fail("the list doesn't fit into the memory limit; select fewer objects");
+}
+
+// Returns an equal object that is still in use, if there is one. So a new list doesn't need the
+// memory of the former one again.
+ClusterObjectPointer Informer::share(ClusterObjectPointer object) {
+  if (!list_) return object;
+  ++list_->objects;
+  if (known_.size() >= next_sweep_) sweep();
+  auto& known = known_[object->key()];
+  if (auto former = known.lock(); former && options_.type.equal(*former, *object)) return former;
+  known = object;
+  return object;
+}
+
+void Informer::sweep() {
+  std::erase_if(known_, [](const auto& entry) { return entry.second.expired(); });
+  next_sweep_ = 2 * known_.size() + page_size;
 }
 
 void Informer::recover() {
@@ -304,7 +327,7 @@ Task<Result<ObjectList>> Informer::read_page(std::string query, StopToken stop) 
 
 Task<Result<>> Informer::step(StopToken stop) {
   if (!version_ && can_stream_lists_) {
-    first_list_bytes_ = 0;
+    list_ = ListSize();
     WatchAnswer answer(*this, WatchAnswer::Begins::with_list);
     auto result = co_await watch(
         "allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&sendInitialEvents=true"
@@ -331,7 +354,7 @@ Task<Result<>> Informer::list(StopToken stop) {
   ObjectChanges all{.is_complete = true, .changes = {}};
   std::string next;
   PageTokens tokens;
-  first_list_bytes_ = 0;
+  list_ = ListSize();
   do {
     std::string query = fmt::format("limit={}", page_size);
     // Version 0 lets the server answer from its cache, which spares etcd but disables paging.
@@ -348,8 +371,7 @@ Task<Result<>> Informer::list(StopToken stop) {
     CO_TRY(tokens.add(next));
   } while (!next.empty());
   version_ = all.version;
-  has_listed_ = true;
-  options_.on_changes(std::move(all));
+  pass_on(std::move(all));
   co_return Result<>();
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <random>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/backoff.h"
@@ -92,7 +93,10 @@ class Informer {
   Task<Result<>> list(StopToken stop);
   Task<Result<>> watch(std::string query, WatchAnswer* answer, StopToken stop);
   Task<Result<>> fetch(std::string query, Answer* answer, StopToken stop);
-  Result<> count_first_list(size_t text_bytes);
+  void pass_on(ObjectChanges changes);
+  Result<> count_list(size_t text_bytes);
+  ClusterObjectPointer share(ClusterObjectPointer object);
+  void sweep();
   void recover();
 
   Options options_;
@@ -101,8 +105,15 @@ class Informer {
   // The version from which to watch; nothing if it is unknown.
   std::optional<std::string> version_;
   std::optional<std::string> failed_version_;  // The last version whose watch reported an error.
-  bool has_listed_ = false;
-  std::optional<size_t> first_list_bytes_;  // It stays empty for readers of single pages.
+  struct ListSize {
+    size_t text_bytes = 0;
+    int64_t objects = 0;
+  };
+  std::optional<ListSize> list_;  // It stays empty for readers of single pages.
+  int64_t objects_ = 0;  // The server has so many, as of the last list and the changes since.
+  // The objects that have been passed on, by their keys. Those that nobody has kept have expired.
+  std::unordered_map<std::string, std::weak_ptr<const ClusterObject>> known_;
+  size_t next_sweep_ = 0;  // At this size, the expired ones are erased.
   bool only_watches_ = false;
   Backoff backoff_;
   Watched watched_ = Watched::briefly;

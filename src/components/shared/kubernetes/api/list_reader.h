@@ -2,6 +2,7 @@
 // piece, whatever `limit` says, and that is hundreds of megabytes in a large cluster.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,7 +23,10 @@ struct ObjectList {
 // Parses a list incrementally, and buffers the JSON of only one object at a time.
 class ListReader {
  public:
-  explicit ListReader(const ObjectType& type) : type_(type) {}
+  // `keep` gets each object as soon as it is read, and returns the one to put into the list.
+  using Keep = std::function<ClusterObjectPointer(ClusterObjectPointer)>;
+  explicit ListReader(const ObjectType& type, Keep keep = std::identity())
+      : type_(type), keep_(std::move(keep)) {}
 
   // Takes the next bytes, which may end anywhere.
   Result<> take(std::string_view piece);
@@ -35,6 +39,7 @@ class ListReader {
   Result<> end_item();
 
   const ObjectType& type_;
+  const Keep keep_;
   ObjectList list_;
   std::string envelope_;  // The document without the elements of `items`.
   std::string item_;
