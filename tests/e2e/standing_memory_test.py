@@ -1,14 +1,15 @@
 """Tests that what stays in memory for each target, file, result or series follows the memory limit."""
 import json
+import re
 import socket
 import tempfile
 import unittest
 
-from entrance_test import post
+from entrance_test import post, together
 from http_targets import Quiet, Server
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port, http
-from products_test import MIB, peak_bytes
+from products_test import MIB, field, peak_bytes
 from sender_shapes_test import is_listening
 
 LIMIT = 128 * MIB
@@ -41,6 +42,13 @@ otelcol.receiver.prometheus "r" {
   output { metrics = [otelcol.exporter.nop.n.input] }
 }
 otelcol.exporter.nop "n" { }
+"""
+SERVED = """
+otelcol.receiver.otlp "r" {
+  http { endpoint = "127.0.0.1:%d" }
+  output { metrics = [otelcol.exporter.prometheus_endpoint.e.input] }
+}
+otelcol.exporter.prometheus_endpoint "e" { endpoint = "127.0.0.1:%d" }
 """
 
 
@@ -90,6 +98,41 @@ class StandingMemory(Story):
         eventually(lambda: paths[0].stem in sink.lines, 60, "the first file")
         self.assertEqual(alloy.reload(config.replace("PATTERN", "299*"))[0], 200)
         eventually(lambda: paths[-1].stem in sink.lines, 60, "the last file")
+        self.check_peak(alloy)
+
+    def test_a_file_that_waits_to_begin_at_its_end_skips_nothing_new_and_counts_if_it_goes(self):
+        sink = self.enter(LogSink())
+        paths = [self.folder / f"{i:05}.log" for i in range(30_000)]
+        for path in paths:
+            path.write_text("old\n")
+        config = (f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.folder}/PATTERN.log"}}]\ntail_from_end = true\n'
+                  'file_match { enabled = true }\nforward_to = [loki.write.w.receiver]\n}\n'
+                  f'loki.write "w" {{\nendpoint {{ url = "{sink.url}" }}\n}}\n')
+        alloy = self.start(config.replace("PATTERN", "*"))
+        eventually(lambda: "files wait, because memory is short" in alloy.log(), 60, "files to wait")
+        with paths[-1].open("a") as last:
+            last.write("new\n")
+        paths[-1].rename(f"{paths[-1]}.1")
+        paths[-1].write_text("newer\n")
+        paths[-2].unlink()
+        self.assertEqual(alloy.reload(config.replace("PATTERN", "?????"))[0], 200)
+        eventually(lambda: re.search(r"have gone while they waited for memory.* count=1\b", alloy.log()), 60, "the loss")
+        self.check_peak(alloy)
+        alloy.config_path.write_text(config.replace("PATTERN", "299*"))
+        alloy.start()
+        eventually(lambda: "newer" in sink.lines, 60, "the new lines")
+        self.assertEqual(list(sink.lines), ["new", "newer"])
+
+    def test_scrapes_of_a_page_with_many_families_do_not_copy_them(self):
+        receiver, page = free_port(), free_port()
+        alloy = self.start(SERVED % (receiver, page))
+        eventually(lambda: is_listening("tcp", receiver) and is_listening("tcp", page))
+        point = field(5, field(1, b"\x21" + bytes(8)))
+        for push in range(100):
+            metrics = b"".join(field(2, field(1, b"m%d_%d" % (push, i)) + field(2, b"h" * 300) + point) for i in range(1000))
+            self.assertIn(post(receiver, "/v1/metrics", field(1, field(2, metrics))), (200, 503))
+        families = together(4, lambda _: http(f"http://127.0.0.1:{page}/metrics", timeout=120)[1].count("# TYPE"))
+        self.assertGreater(min(families), 50_000)
         self.check_peak(alloy)
 
     def test_the_metadata_of_a_large_page_counts_before_it_is_made(self):

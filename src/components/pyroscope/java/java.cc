@@ -133,6 +133,9 @@ void Java::distribute(const Arguments& arguments) {
   if (!profiler_) return;
   const auto* identity = options().services.find<Identity>();
   decltype(processes_)::Choice choice(processes_);
+  // Targets without a process only serve to show their error, and nothing else limits them.
+  constexpr size_t ended_max = 100;
+  size_t ended = 0;
   for (const Target& target : arguments.targets) {
     const std::string_view text = target.get("__process_pid__");
     const auto pid = parse_integer(text);
@@ -161,7 +164,7 @@ void Java::distribute(const Arguments& arguments) {
                                      .blocking = options().executor.blocking(),
                                      .version = identity != nullptr ? identity->version : ""},
         *profiler_, id, std::move(settings));
-    choice.add(id, std::move(process));
+    if (process->is_alive() || ++ended <= ended_max) choice.add(id, std::move(process));
   }
 }
 

@@ -23,6 +23,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   // separate, so that no target begins a file that another one has to finish.
   void load();
   void open();
+  // A target that has waited for memory skips no more than its file had when it began to wait.
+  void set_first_seen(const FileInfo& file) { path_.set_first_seen(file); }
   // Tells whether load() has found marks or a position.
   bool had_marks() const { return had_marks_; }
 

@@ -135,6 +135,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   await_last_words(wanted);
   retire_others(wanted, hanging);
   std::vector<std::shared_ptr<Tail>> fresh = begin_new(wanted);
+  note_waiting(wanted, fresh, hanging);
   std::vector<std::shared_ptr<Tail>> vanished = begin_vanished(wanted, fresh);
   count_passed_logs(search, hanging);
   if (is_first) {
@@ -262,7 +263,7 @@ bool TailedTargets::is_leaving(const std::string& path) const {
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted) {
   std::vector<std::shared_ptr<Tail>> fresh;
   const MutexLock lock(mutex_);
-  room_.begin(tails_.size());
+  room_.begin(tails_.size() + retired_.size());
   for (const auto& [key, labels] : wanted) {
     if (tails_.contains(key)) continue;
     const auto leaving = retired_.find(key);
@@ -277,10 +278,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
       tails_.insert(retired_.extract(leaving));
       continue;
     }
-    // A file that begins at its end would skip what is written while it waits.
-    const bool may_wait =
-        !settings_->tail_from_end || published_position(*options_.positions, key) > 0;
-    if (may_wait && !room_.admit()) continue;
+    if (!room_.admit()) continue;
     auto tail =
         std::make_shared<Tail>(environment_, key, series_of(key, labels), settings_of(key.path));
     tails_.emplace(key, tail);

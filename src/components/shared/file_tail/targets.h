@@ -12,6 +12,7 @@
 #include "base/memory/target_room.h"
 #include "base/mutex.h"
 #include "components/shared/file_tail/mounts/mount_watch.h"
+#include "components/shared/file_tail/pattern_index.h"
 #include "components/shared/file_tail/rotation/stored_positions.h"
 #include "components/shared/file_tail/searched_folders.h"
 #include "components/shared/file_tail/tail_queue.h"
@@ -19,7 +20,6 @@
 
 namespace alloy::file_tail {
 
-inline constexpr std::string_view path_label = "__path__";
 inline constexpr std::string_view exclude_label = "__path_exclude__";
 
 // Returns the labels for a target's lines: all except those that begin with two underscores.
@@ -40,6 +40,7 @@ struct FileSearch {
   // All local.file_match had these patterns when the targets came, and may have others by now.
   std::vector<TargetList> found_by = {};
   std::vector<TargetList> found_by_before = {};  // The same for the targets before these.
+  std::shared_ptr<PatternIndex> index = std::make_shared<PatternIndex>();
 
   bool searches_itself() const { return has_patterns || would_find; }
   // Returns the patterns that the targets are known to come from. Only for them may the component
@@ -184,6 +185,8 @@ class TailedTargets {
   bool may_be_recreated(const PositionKey& key) const REQUIRES(mutex_);
   bool is_leaving(const std::string& path) const REQUIRES(mutex_);
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
+  void note_waiting(const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh,
+                    const HangingMounts& hanging);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
                                                     std::span<const std::shared_ptr<Tail>> fresh);
   void count_passed_logs(const FileSearch& search, const HangingMounts& hanging);
@@ -251,6 +254,7 @@ class TailedTargets {
   std::map<PositionKey, std::shared_ptr<Tail>> tails_ GUARDED_BY(mutex_);
   static constexpr size_t target_bytes = 6 << 10;
   TargetRoom room_ GUARDED_BY(mutex_){target_bytes};
+  std::map<std::string, FileInfo> waiting_;  // Their files, when they began to wait for room.
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
   Retired retired_ GUARDED_BY(mutex_);

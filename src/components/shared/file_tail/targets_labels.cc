@@ -46,14 +46,16 @@ void TailedTargets::relabel_missing(const Labels& wanted) {
       for (const Target& each : list)
         if (new_labels.contains(public_labels(each).describe())) patterns.push_back(each);
   }
+  const TargetList serving(std::move(patterns));
   for (const PositionKey& key : missing) {
-    const auto finds_it = [&](const Target& each) {
-      return has_pattern_for(each, key.path) &&
-             !find_target({key.path, public_labels(each).describe()});
+    const auto finds_it = [&](const Target* each) {
+      return has_pattern_for(*each, key.path) &&
+             !find_target({key.path, public_labels(*each).describe()});
     };
-    const auto pattern = std::ranges::find_if(patterns, finds_it);
-    if (pattern != patterns.end() && !search.find_pattern(key, searches_))
-      move_reader(key, public_labels(*pattern));
+    const auto candidates = search.index->candidates(serving, key.path);
+    const auto pattern = std::ranges::find_if(candidates, finds_it);
+    if (pattern != candidates.end() && !search.find_pattern(key, searches_))
+      move_reader(key, public_labels(**pattern));
   }
 }
 

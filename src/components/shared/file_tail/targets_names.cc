@@ -9,19 +9,6 @@
 namespace alloy::file_tail {
 namespace {
 
-std::optional<Target> find_in(std::span<const TargetList> lists, const PositionKey& key) {
-  for (const TargetList& patterns : lists)
-    for (const Target& target : patterns)
-      if (public_labels(target).describe() == key.labels && has_pattern_for(target, key.path))
-        return target;
-  return std::nullopt;
-}
-
-// Returns the text with which all paths of a pattern begin.
-std::string_view fixed_start(std::string_view pattern) {
-  return pattern.starts_with('/') ? pattern.substr(0, pattern.find_first_of("*?[{\\")) : "";
-}
-
 using Paths = std::set<std::string, std::less<>>;
 
 bool finds_any(const TargetList& patterns, const Paths& paths) {
@@ -112,15 +99,15 @@ bool FileSearch::is_fed_with(const PositionKey& key) const {
 }
 
 bool FileSearch::asks_for(const std::string& path) const {
-  return std::ranges::any_of(targets, [&](const Target& target) {
-    return has_patterns ? has_pattern_for(target, path) : target.get(path_label) == path;
+  return std::ranges::any_of(index->candidates(targets, path), [&](const Target* target) {
+    return has_patterns ? has_pattern_for(*target, path) : target->get(path_label) == path;
   });
 }
 
 bool FileSearch::may_find(const std::string& path, const TargetList& patterns) const {
   if (would_find) return would_find(path);
-  return std::ranges::any_of(patterns,
-                             [&](const Target& each) { return has_pattern_for(each, path); });
+  return std::ranges::any_of(index->candidates(patterns, path),
+                             [&](const Target* each) { return has_pattern_for(*each, path); });
 }
 
 std::multimap<std::string, Glob> FileSearch::exclusions_by_labels() const {
@@ -139,13 +126,14 @@ bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
   const auto count_in = [&](const std::vector<TargetList>& lists, const Target& pattern) {
     size_t count = 0;
     for (const TargetList& patterns : lists)
-      for (const Target& each : patterns) count += each == pattern ? 1 : 0;
+      for (const Target* each : index->candidates(patterns, key.path))
+        count += *each == pattern ? 1 : 0;
     return count;
   };
   for (const TargetList& patterns : found_by_before)
-    for (const Target& pattern : patterns)
-      if (has_pattern_for(pattern, key.path) &&
-          count_in(found_by, pattern) < count_in(found_by_before, pattern))
+    for (const Target* pattern : index->candidates(patterns, key.path))
+      if (has_pattern_for(*pattern, key.path) &&
+          count_in(found_by, *pattern) < count_in(found_by_before, *pattern))
         return true;
   return false;
 }
@@ -153,7 +141,11 @@ bool FileSearch::has_lost_pattern_for(const PositionKey& key) const {
 std::optional<Target> FileSearch::find_pattern(const PositionKey& key,
                                                std::span<const TargetList> searches) const {
   if (would_find) return would_find(key.path) ? std::optional(Target()) : std::nullopt;
-  return find_in(has_patterns ? std::span(&targets, 1) : searches, key);
+  for (const TargetList& patterns : has_patterns ? std::span(&targets, 1) : searches)
+    for (const Target* target : index->candidates(patterns, key.path))
+      if (has_pattern_for(*target, key.path) && public_labels(*target).describe() == key.labels)
+        return *target;
+  return std::nullopt;
 }
 
 // Returns the wanted targets, or nothing if they can't be determined at the moment.

@@ -298,4 +298,21 @@ TEST_CASE("a quiet file is closed, and read on when it grows") {
   CHECK(run.read_until("two") == "one two");
 }
 
+TEST_CASE("the index of patterns finds each one that names a path") {
+  const std::vector<std::string> texts = {"/a/b.log", "/a/*.log",    "/a/b.log/",   "/a/b.log/.",
+                                          "/a//b.*",  "/./a/b.log",  "/x/../a/b.*", "/a/b.log/**",
+                                          "/**",      "{/a,/x}/b.*", "/a/{.,x}/b*", "/a/\\b.log"};
+  std::vector<Target> all;
+  for (const std::string& text : texts) all.emplace_back(std::vector<Label>{{path_label, text}});
+  all.emplace_back(std::vector<Label>{{path_label, "/other/*.log"}});
+  const TargetList patterns(std::move(all));
+  PatternIndex index;
+  for (const std::string path : {"/a/b.log", "/a//b.log"}) {
+    const auto found = index.candidates(patterns, path);
+    for (const Target& pattern : patterns)
+      if (has_pattern_for(pattern, path)) CHECK(std::ranges::count(found, &pattern) == 1);
+  }
+  CHECK(index.candidates(patterns, "/a/b.log").size() == texts.size());
+}
+
 }  // namespace alloy::file_tail

@@ -59,13 +59,15 @@ struct PodTailer::Answer {
 };
 
 PodTailer::PodTailer(const PodTailEnvironment& environment, PodTailSettings settings,
-                     PodTarget target, std::optional<int64_t> unread_since_ns)
+                     PodTarget target, SteadyTime wanted_since,
+                     std::optional<int64_t> unread_since_ns)
     : environment_(environment),
       settings_(std::move(settings)),
       target_(std::move(target)),
       key_(target_.position_key()),
       labels_(environment.store.intern(target_.labels.labels())),
       began_(environment.clock.steady()),
+      wanted_since_(wanted_since),
       logger_(environment.logger.with({{"target", target_.id()}})),
       unread_since_ns_(unread_since_ns) {
   if (const auto stored = find_position(*environment.positions, key_)) {
@@ -237,7 +239,7 @@ std::string PodTailer::log_url(Run run) const {
   } else if (settings_.tail_from_end) {
     // The server counts back from its own time: ours may be wrong, and lines would be missing until
     // it is right.
-    const auto elapsed = environment_.clock.steady() - began_;
+    const auto elapsed = environment_.clock.steady() - wanted_since_;
     url += fmt::format("&sinceSeconds={}", elapsed / std::chrono::seconds(1) + 1);
   }
   return url + "&timestamps=true";

@@ -63,7 +63,7 @@ class PodTailer {
 
   // Finds out where to begin. Nobody has read a pod that was created after `unread_since_ns`.
   PodTailer(const PodTailEnvironment& environment, PodTailSettings settings, PodTarget target,
-            std::optional<int64_t> unread_since_ns);
+            SteadyTime wanted_since, std::optional<int64_t> unread_since_ns);
 
   // Until asked to stop, or the container has ended. On a strand.
   Task<> run(StopToken stop);
@@ -133,6 +133,7 @@ class PodTailer {
   const PositionKey key_;
   const SeriesRef labels_;
   const SteadyTime began_;
+  const SteadyTime wanted_since_;  // This is earlier if it has waited for memory.
   const Logger logger_;
   const std::optional<int64_t> unread_since_ns_;
   std::atomic<int64_t> run_started_ns_ = 0;

@@ -26,7 +26,9 @@ Task<PodTailer::Name> PodTailer::find_beginning(StopToken stop) {
   // They may have the labels of discovery that are needed, but the phase isn't one of those.
   const bool is_discovered = target_.discovered.get("__meta_kubernetes_pod_uid") == target_.uid &&
                              !target_.discovered.get("__meta_kubernetes_pod_phase").empty();
-  const int64_t recent_ns = (environment_.clock.wall() - crash_age_max).time_since_epoch().count();
+  const int64_t recent_ns = (environment_.clock.wall() - crash_age_max - (began_ - wanted_since_))
+                                .time_since_epoch()
+                                .count();
   if (!position_ && runs_) {
     // The age of a mirror says nothing about its containers.
     if (unread_since_ns_ && runs_->pod_created_ns > unread_since_ns_ && !runs_->is_static) {

@@ -107,6 +107,8 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                    },
                    .has_namesake = std::bind_front(&PodTailers::has_namesake, this),
                    .take_over = std::bind_front(&PodTailers::take_over, this)},
+      room_(options, {.count_gap = [this] { environment_.gaps("memory").add(); },
+                      .set_problem = std::bind_front(&kubernetes::ApiHealth::set_own, &health_)}),
       tasks_(options.executor.any()),
       positions_path_(options.data_path + "/positions.yml") {}
 
@@ -148,7 +150,7 @@ Task<> PodTailers::run(StopToken stop) {
   saving.spawn(look_again(stop));
   if (auto former = find_open(*environment_.positions); !former.empty())
     saving.spawn(finish_ended(std::move(former), stop));
-  while (co_await changed_.wait(stop) == Wake::notified) co_await reconcile(stop);
+  while (co_await room_.await_pass(&changed_, stop)) co_await reconcile(stop);
   note_route();
   for (const auto& [key, running] : all_running()) running->stop.request_stop();
   asking_.request_stop();
@@ -174,8 +176,12 @@ Task<> PodTailers::reconcile(StopToken stop) {
   if (stop.stop_requested()) co_return;
   // This must come first, because targets whose labels have changed continue from the old position.
   const auto kept = all_running();
-  for (const auto& [key, target] : by_key)
-    if (!kept.contains(key)) start(*target, stop);
+  room_.begin(kept.size());
+  for (const auto& [key, target] : by_key) {
+    if (kept.contains(key)) continue;
+    if (const auto since = room_.admit(key.path)) start(*target, *since, stop);
+  }
+  room_.end(std::bind_front(&PodTailers::is_read, this));
   forget_gone(by_key, wanted.elsewhere);
   note_route();
 }
@@ -210,7 +216,8 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
     }
     const auto known = gone_.find(key);
     const SteadyTime since = known != gone_.end() ? known->second : now;
-    if (paths.contains(key.path) || now - since >= gone_timeout) {
+    // A reader with other labels has taken the position over, unless it still waits for memory.
+    if (paths.contains(key.path) ? is_read(key.path) : now - since >= gone_timeout) {
       forget(key);
     } else {
       gone.emplace(key, since);
@@ -247,10 +254,10 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
   }
 }
 
-void PodTailers::start(const PodTarget& target, StopToken stop) {
+void PodTailers::start(const PodTarget& target, SteadyTime wanted_since, StopToken stop) {
   auto running = std::make_unique<Running>();
-  running->tailer =
-      std::make_unique<PodTailer>(environment_, settings_, target, take_unread_since(target));
+  running->tailer = std::make_unique<PodTailer>(environment_, settings_, target, wanted_since,
+                                                take_unread_since(target, wanted_since));
   if (stop.stop_requested()) return;
   environment_.positions->put(open_key(target.position_key()),
                               environment_.forwarder->route().key());
@@ -261,14 +268,11 @@ void PodTailers::start(const PodTarget& target, StopToken stop) {
 }
 
 // Answers once per container. Other nodes of a cluster may have been reading during the stop.
-std::optional<int64_t> PodTailers::take_unread_since(const PodTarget& target) {
-  const SteadyTime now = environment_.clock.steady();
-  if (!first_target_at_) first_target_at_ = now;
-  if (wanted_.has_peers || settings_.tail_from_end ||
-      now - *first_target_at_ > first_targets_wait) {
-    stopped_ns_.reset();
-    first_paths_.clear();
-  }
+std::optional<int64_t> PodTailers::take_unread_since(const PodTarget& target,
+                                                     SteadyTime wanted_since) {
+  if (!first_target_at_) first_target_at_ = wanted_since;
+  if (wanted_.has_peers || settings_.tail_from_end) stopped_ns_.reset();
+  if (wanted_since - *first_target_at_ > first_targets_wait) return std::nullopt;
   return stopped_ns_ && first_paths_.insert(target.position_key().path).second ? stopped_ns_
                                                                                : std::nullopt;
 }
@@ -366,7 +370,7 @@ Task<bool> PodTailers::try_to_finish(PodTarget target, StopToken stop) {
         "the rest of an ended container's log is left, since its destination is gone",
         {{"target", target.id()}});
   } else {
-    start(target, stop);
+    start(target, environment_.clock.steady(), stop);
     changed_.notify();  // It isn't wanted, so it is asked to finish.
   }
   co_return true;
@@ -388,8 +392,10 @@ Task<> PodTailers::follow(Running* running, StopToken stop) {
   co_await running->tailer->run(running->stop.get_token());
   if (!stop.stop_requested())
     environment_.positions->remove(open_key(running->tailer->target().position_key()));
+  const bool frees_place = running->is_leaving && room_.is_short();
   running->has_ended = true;
   ended_.notify();
+  if (frees_place) changed_.notify();
 }
 
 // Asks the server once it has shown a log; only old ones need more care.

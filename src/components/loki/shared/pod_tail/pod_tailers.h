@@ -9,6 +9,7 @@
 
 #include "base/mutex.h"
 #include "component/component.h"
+#include "components/loki/shared/container_room.h"
 #include "components/loki/shared/pod_tail/pod_tailer.h"
 #include "components/shared/cursors/saved_positions.h"
 
@@ -76,10 +77,10 @@ class PodTailers {
   Task<> reconcile(StopToken stop);
   Task<> end_unwanted(std::map<Key, const PodTarget*> wanted, std::set<std::string> paths,
                       bool restarts_all);
-  void start(const PodTarget& target, StopToken stop);
+  void start(const PodTarget& target, SteadyTime wanted_since, StopToken stop);
   void forget_gone(const std::map<Key, const PodTarget*>& wanted,
                    const std::set<std::string>& elsewhere);
-  std::optional<int64_t> take_unread_since(const PodTarget& target);
+  std::optional<int64_t> take_unread_since(const PodTarget& target, SteadyTime wanted_since);
   // These three may be called from any thread.
   bool has_namesake(const PodTarget& target) const;
   Task<std::optional<StoredPosition>> take_over(PodTarget target, int64_t since_ns, StopToken stop);
@@ -100,6 +101,7 @@ class PodTailers {
   const AnyExecutor strand_;
   kubernetes::ApiHealth health_;
   PodTailEnvironment environment_;
+  ContainerRoom room_;
   PodTailSettings settings_;
   std::shared_ptr<kubernetes::ApiClient> running_client_;  // The client of the running tailers.
   StopSource asking_;                                      // For its version.

@@ -9,6 +9,7 @@
 #include "base/system/private_storage.h"
 #include "base/text.h"
 #include "component/log_readers.h"
+#include "components/loki/shared/container_room.h"
 #include "components/loki/source/docker/container_tail.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "net/url.h"
@@ -163,6 +164,13 @@ class Docker final : public AwaitingComponentWith<Arguments> {
       "loki_source_docker_split_lines_total",
       "Number of pieces that were passed on before their line had ended.");
   StreamRoom room_{options().services.find<MemoryBudget>(), clock()};
+  ContainerRoom containers_{options(),
+                            {.count_gap = [this] { count_gap(options().metrics, "memory"); },
+                             .set_problem =
+                                 [this](std::string problem) {
+                                   problem.empty() ? report_healthy("")
+                                                   : report_unhealthy(std::move(problem));
+                                 }}};
   PositionsOwner owner_{options()};
   std::shared_ptr<Places> places_;
   // Stores the targets that are being read: a value for each id and name of a label.
@@ -261,13 +269,15 @@ Task<> Docker::reconcile() {
     if (!tail->has_rest()) settled.insert(id);
     forget_target(id);
   }
+  containers_.begin(all_followed().size());
   for (const auto& [id, labels] : wanted) {
-    if (find_followed(id) != nullptr) continue;
+    if (find_followed(id) != nullptr || !containers_.admit(id)) continue;
     // finish_ended() counts the gaps of the targets that the last run has stored.
     const bool has_rest = !settled.contains(id) && targets_->all_of(id).empty();
     begin(id, labels);
     if (has_rest) find_followed(id)->tail->expect_rest();
   }
+  containers_.end([this](const std::string& id) { return find_followed(id) != nullptr; });
 }
 
 Task<> Docker::end(std::string id) {
@@ -331,7 +341,7 @@ Task<> Docker::run(StopToken stop) {
   tasks.spawn(finish_ended(std::move(former), stop));
   while (!stop.stop_requested()) {
     co_await reconcile();
-    co_await changed_.wait(stop);
+    co_await containers_.await_pass(&changed_, stop);
   }
   note_route();
   for (const auto& [id, followed] : all_followed()) followed->stop.request_stop();

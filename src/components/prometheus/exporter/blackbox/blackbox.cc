@@ -4,6 +4,7 @@
 
 #include "components/prometheus/exporter/blackbox/handler.h"
 #include "components/shared/exporter/exporter.h"
+#include "components/shared/exporter/probed_targets.h"
 #include "net/tls/tls_material.h"
 #include "services/identity.h"
 
@@ -30,7 +31,7 @@ struct Arguments {
   OptionalSecret config;
   std::vector<TargetArguments> target_blocks;
   Duration probe_timeout_offset = 500ms;
-  std::vector<std::map<std::string, std::string>> targets;
+  TargetList targets;
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -46,13 +47,6 @@ struct Arguments {
   Result<> validate() const;
 };
 
-// Either of two labels.
-const std::string* address_of(const std::map<std::string, std::string>& target) {
-  for (const char* key : {"address", "__address__"})
-    if (const auto found = target.find(key); found != target.end()) return &found->second;
-  return nullptr;
-}
-
 Result<> Arguments::validate() const {
   if (!config_file.empty() && !config.value.empty())
     return fail("config and config_file are mutually exclusive");
@@ -62,30 +56,26 @@ Result<> Arguments::validate() const {
   if (!target_blocks.empty() && !targets.empty())
     return fail("the block `target` and the attribute `targets` are mutually exclusive");
   for (const auto& target : targets) {
-    if (!target.contains("name")) return fail("all targets must have a `name`");
-    if (address_of(target) == nullptr)
+    if (!target.has("name")) return fail("all targets must have a `name`");
+    if (!target.has("address") && !target.has("__address__"))
       return fail("all targets must have an `address` or an `__address__` label");
   }
   return {};
 }
 
-std::vector<TargetArguments> all_targets(const Arguments& arguments) {
-  if (!arguments.target_blocks.empty()) return arguments.target_blocks;
-  std::vector<TargetArguments> all;
-  for (const auto& labels : arguments.targets) {
-    TargetArguments& target = all.emplace_back();
-    target.address = *address_of(labels);
-    for (const auto& [key, value] : labels) {
-      if (key == "name") {
-        target.name = value;
-      } else if (key == "module") {
-        target.module = value;
-      } else if (key != "address" && key != "__address__") {
-        target.labels[key] = value;
-      }
+TargetArguments read_target(const Target& labels) {
+  TargetArguments target;
+  target.address = labels.get(labels.has("address") ? "address" : "__address__");
+  for (const auto& [key, value] : labels.labels()) {
+    if (key == "name") {
+      target.name = value;
+    } else if (key == "module") {
+      target.module = value;
+    } else if (key != "address" && key != "__address__") {
+      target.labels.emplace(key, value);
     }
   }
-  return all;
+  return target;
 }
 
 Target make_target(const Target& base, const TargetArguments& target) {
@@ -124,7 +114,7 @@ Result<Modules> modules_of(const Arguments& arguments, const Logger& logger) {
 
 Result<Exporter> make(Arguments arguments, const Options& options) {
   TRY(Modules read, modules_of(arguments, options.logger));
-  std::vector<TargetArguments> targets = all_targets(arguments);
+  const auto targets = all_targets(arguments.target_blocks, arguments.targets, read_target);
   for (const TargetArguments& target : targets)
     if (target.name.empty() || target.address.empty())
       return fail("failed to load blackbox_targets; the `name` and `address` fields are mandatory");
@@ -137,7 +127,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
                       .blocking = options.executor.blocking(),
                       .user_agent = "Blackbox Exporter/" + (identity ? identity->version : "dev"),
                       .logger = options.logger}),
-                  .targets = [targets = std::move(targets)](const Target& own) {
+                  .targets = [targets](const Target& own) {
                     std::vector<Target> made;
                     for (const TargetArguments& target : targets)
                       made.push_back(make_target(own, target));

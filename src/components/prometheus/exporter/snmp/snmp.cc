@@ -11,6 +11,7 @@
 #include "components/prometheus/exporter/snmp/built_in.h"
 #include "components/prometheus/exporter/snmp/samples.h"
 #include "components/shared/exporter/exporter.h"
+#include "components/shared/exporter/probed_targets.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "net/url.h"
 #include "text/patterns/glob.h"
@@ -67,7 +68,7 @@ struct Arguments {
   std::string config_merge_strategy = "replace";
   std::vector<TargetArguments> target_blocks;
   std::vector<WalkArguments> walk_params;
-  std::vector<std::map<std::string, std::string>> targets;
+  TargetList targets;
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -96,8 +97,8 @@ Result<> Arguments::validate() const {
   if (config_merge_strategy != "replace" && config_merge_strategy != "merge")
     return fail("config_merge_strategy must be `replace` or `merge`");
   for (const auto& target : targets) {
-    if (!target.contains("name")) return fail("all targets must have a `name`");
-    if (!target.contains("address") && !target.contains("__address__"))
+    if (!target.has("name")) return fail("all targets must have a `name`");
+    if (!target.has("address") && !target.has("__address__"))
       return fail("all targets must have an `address` or an `__address__` label");
   }
   if (config.empty()) return {};
@@ -106,25 +107,21 @@ Result<> Arguments::validate() const {
   return {};
 }
 
-std::vector<TargetArguments> all_targets(const Arguments& arguments) {
-  if (!arguments.target_blocks.empty()) return arguments.target_blocks;
-  std::vector<TargetArguments> all;
-  for (const auto& labels : arguments.targets) {
-    TargetArguments& target = all.emplace_back();
-    const std::map<std::string, std::string*> known = {{"name", &target.name},
-                                                       {"address", &target.address},
-                                                       {"__address__", &target.address},
-                                                       {"module", &target.module},
-                                                       {"auth", &target.auth},
-                                                       {"walk_params", &target.walk_params},
-                                                       {"snmp_context", &target.snmp_context}};
-    for (const auto& [key, value] : labels) {
-      if (key == "target") continue;  // Has a meaning of its own in SNMP, and isn't a label.
-      const auto field = known.find(key);
-      (field == known.end() ? target.labels[key] : *field->second) = value;
-    }
+TargetArguments read_target(const Target& labels) {
+  TargetArguments target;
+  const std::map<std::string_view, std::string*> known = {{"name", &target.name},
+                                                          {"address", &target.address},
+                                                          {"__address__", &target.address},
+                                                          {"module", &target.module},
+                                                          {"auth", &target.auth},
+                                                          {"walk_params", &target.walk_params},
+                                                          {"snmp_context", &target.snmp_context}};
+  for (const auto& [key, value] : labels.labels()) {
+    if (key == "target") continue;  // Has a meaning of its own in SNMP, and isn't a label.
+    const auto field = known.find(key);
+    (field == known.end() ? target.labels[std::string(key)] : *field->second) = value;
   }
-  return all;
+  return target;
 }
 
 Target make_target(const Target& base, const TargetArguments& target) {
@@ -367,7 +364,7 @@ Result<Config> make_config(const Arguments& arguments, const Logger& logger) {
 Result<Exporter> make(Arguments arguments, const Options& options) {
   TRY(Config config, make_config(arguments, options.logger));
   TRY(Users users, make_users(config));
-  std::vector<TargetArguments> targets = all_targets(arguments);
+  const auto targets = all_targets(arguments.target_blocks, arguments.targets, read_target);
   for (const TargetArguments& target : targets) {
     if (target.name.empty() || target.address.empty())
       return fail("failed to load snmp_targets; the `name` and `address` fields are mandatory");
@@ -375,7 +372,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
   return Exporter{.instance = options.global_id(),
                   .source = std::make_shared<Snmp>(std::move(arguments), std::move(config),
                                                    std::move(users), options.executor.blocking()),
-                  .targets = [targets = std::move(targets)](const Target& own) {
+                  .targets = [targets](const Target& own) {
                     std::vector<Target> made;
                     for (const TargetArguments& target : targets)
                       made.push_back(make_target(own, target));

@@ -39,6 +39,7 @@ class PathFollower {
   bool is_link() const { return is_link_; }
   // Tells whether there may be a file under the path that can't be opened.
   bool is_locked_out() const { return is_locked_out_; }
+  void set_first_seen(const FileInfo& file) { first_seen_ = file; }
 
  private:
   // This value of copied_at_ requests a search for copies.

@@ -1,0 +1,54 @@
+// Decides how many containers a component reads at once. The others wait for memory, while their
+// engine or kubelet keeps the lines.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/memory/target_room.h"
+#include "component/component.h"
+
+namespace alloy::loki {
+
+// Use it on the component's strand.
+class ContainerRoom {
+ public:
+  struct Reports {
+    std::function<void()> count_gap;
+    std::function<void(std::string problem)> set_problem;  // An empty text ends the problem.
+  };
+  ContainerRoom(const Options& options, Reports reports)
+      : clock_(options.clock), logger_(options.logger), reports_(std::move(reports)) {}
+
+  // Begins a pass over the wanted containers that have no reader. `present` others have one.
+  void begin(size_t present);
+  // Returns since when the container has been wanted, or nothing if it has to wait.
+  std::optional<SteadyTime> admit(const std::string& container);
+  // Counts the containers that have gone while they waited, except for those that `is_read`.
+  void end(const std::function<bool(const std::string& container)>& is_read);
+  // Waits until the targets have changed or there is room for a pass. Returns false at a stop.
+  Task<bool> await_pass(Event* changed, StopToken stop);
+  // Tells whether containers wait. Any thread may ask.
+  bool is_short() const { return reported_ > 0; }
+
+ private:
+  static constexpr size_t reader_bytes = 48 << 10;
+  struct Waiting {
+    SteadyTime since;
+    SteadyTime last_wanted;
+  };
+
+  Clock& clock_;
+  const Logger logger_;
+  const Reports reports_;
+  TargetRoom room_{reader_bytes};
+  std::map<std::string, Waiting> waiting_;
+  SteadyTime pass_began_;
+  size_t present_ = 0;
+  std::atomic<size_t> reported_ = 0;
+};
+
+}  // namespace alloy::loki
