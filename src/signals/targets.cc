@@ -1,6 +1,10 @@
 // Targets on their way through the configuration.
 #include "signals/targets.h"
 
+#include <deque>
+#include <unordered_map>
+
+#include "base/mutex.h"
 #include "base/text.h"
 #include "values/convert.h"
 #include "values/secret.h"
@@ -82,6 +86,49 @@ std::string_view go_type_of(const Value& value) {
   return {};
 }
 
+// Many components may read one computed list, or lists that are made of it, and each converts its
+// argument by itself. So a new list shares the labels of the last ones that are still in use.
+class RecentLists {
+ public:
+  TargetsPointer make(std::vector<Target> targets) {
+    const bool is_new = targets.size() >= size_min && share(targets) >= size_min;
+    auto list = std::make_shared<const Targets>(std::move(targets));
+    if (!is_new) return list;
+    const MutexLock lock(mutex_);
+    std::erase_if(lists_, [](const auto& each) { return each.expired(); });
+    if (lists_.size() == lists_max) lists_.pop_back();
+    lists_.push_front(list);
+    return list;
+  }
+
+ private:
+  static constexpr size_t size_min = 64;
+  static constexpr size_t lists_max = 16;
+
+  // Returns how many of the targets no list has.
+  size_t share(std::vector<Target>& targets) {
+    MutexLock lock(mutex_);
+    const auto lists = lists_;
+    lock.unlock();
+    if (lists.empty()) return targets.size();
+    std::unordered_map<uint64_t, Target*> unshared(targets.size());
+    for (Target& target : targets) unshared.emplace(target.hash(), &target);
+    for (const auto& each : lists) {
+      const TargetsPointer list = each.lock();
+      // Searching a much longer list would cost more than it saves.
+      if (!list || list->size() / 16 > targets.size() || unshared.size() < size_min) continue;
+      for (const Target& known : list->targets()) {
+        const auto same = unshared.extract(known.hash());
+        if (same && *same.mapped() == known) *same.mapped() = known;
+      }
+    }
+    return unshared.size();
+  }
+
+  Mutex mutex_;
+  std::deque<std::weak_ptr<const Targets>> lists_ GUARDED_BY(mutex_);
+};
+
 }  // namespace
 
 Value to_value(const Target& target) {
@@ -131,7 +178,8 @@ Converted<TargetsPointer> to_targets(const Value& value) {
     if (!target) return std::unexpected(std::move(target).error().inside(i));
     targets.push_back(*std::move(target));
   }
-  return std::make_shared<const Targets>(std::move(targets));
+  static RecentLists recent;
+  return recent.make(std::move(targets));
 }
 
 Value Targets::at(size_t index) const { return to_value(targets_[index]); }

@@ -83,6 +83,15 @@ class StandingMemory(Story):
                 eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") > 0, 60, "targets to wait")
                 self.check_peak(alloy)
 
+    def test_the_readers_of_a_computed_list_share_its_targets(self):
+        file = self.folder / "targets.json"
+        file.write_text(json.dumps([{f"label{k}": f"value-{i}-{k}" for k in range(20)} for i in range(5_000)]))
+        readers = "".join(f'discovery.relabel "r{i}" {{\ntargets = array.concat(locals.all, [{{label0 = "own"}}])\n'
+                          f'rule {{\naction = "keep"\nsource_labels = ["label0"]\nregex = "value-{i}-0"\n}}\n}}\n' for i in range(100))
+        alloy = self.start(f'local.file "f" {{ filename = "{file}" }}\nlocals {{ all = encoding.from_json(local.file.f.content) }}\n' + readers)
+        self.assertIn("value-99-19", json.dumps(alloy.component("discovery.relabel.r99")["exports"]))
+        self.check_peak(alloy)
+
     def test_files_that_do_not_fit_wait_and_are_read_when_others_are_gone(self):
         sink = self.enter(LogSink())
         logs = self.folder / "logs"
