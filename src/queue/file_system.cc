@@ -40,6 +40,7 @@ class RealMapping final : public Mapping {
   explicit RealMapping(std::span<char> bytes) : bytes_(bytes) {}
   ~RealMapping() override { munmap(bytes_.data(), bytes_.size()); }
   std::span<char> bytes() override { return bytes_; }
+  void release_pages() override { madvise(bytes_.data(), bytes_.size(), MADV_DONTNEED); }
 
  private:
   std::span<char> bytes_;

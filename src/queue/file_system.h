@@ -18,6 +18,8 @@ class Mapping {
  public:
   virtual ~Mapping() = default;
   virtual std::span<char> bytes() = 0;
+  // Leaves the pages to the system's cache until they are used again. Their content stays.
+  virtual void release_pages() {}
 };
 
 class File {

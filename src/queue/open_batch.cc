@@ -9,6 +9,8 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_limit.h"
+
 namespace alloy::queue {
 namespace {
 
@@ -145,8 +147,16 @@ void OpenBatch::commit(size_t size, const RecordInfo& info) {
   const uint64_t slot = 1 - (head.state.load(std::memory_order_relaxed) & 1);
   head.infos[slot] = info;
   head.state.store(uint64_t{size} << 1 | slot, std::memory_order_release);
-  committed_ = size;
+  set_committed(size);
   info_ = info;
+}
+
+// One push can fill the batches of very many writers, whose pages all count as the program's.
+void OpenBatch::set_committed(size_t size) {
+  constexpr size_t step_bytes = 128 << 10;
+  if (std::exchange(committed_, size) / step_bytes == size / step_bytes) return;
+  const uint64_t limit = program_memory_limit();
+  if (limit != 0 && resident_bytes() > limit / 4 * 3) mapping_->release_pages();
 }
 
 uint64_t OpenBatch::number() const {
@@ -214,7 +224,7 @@ void OpenBatch::forget() {
   Header& head = header();
   head.state.store(0, std::memory_order_release);
   head.announced.store(0, std::memory_order_release);
-  committed_ = 0;
+  set_committed(0);
   info_ = {};
 }
 

@@ -86,6 +86,7 @@ class OpenBatch {
   Header& header() { return *reinterpret_cast<Header*>(mapping_->bytes().data()); }
   Result<> map_file(size_t capacity);
   void start();
+  void set_committed(size_t size);
   bool set_aside(Log& log, uint64_t sequence);
   void reopen();
 

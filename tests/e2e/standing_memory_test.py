@@ -166,6 +166,16 @@ class StandingMemory(Story):
         self.assertEqual(post(port, "/loki/api/v1/raw", b"line", {"X-Scope-OrgID": "t"}), 204)
         eventually(lambda: "raw lines ignore the header X-Scope-OrgID" in alloy.log())
 
+    def test_the_open_requests_of_many_writers_stay_within_the_limit(self):
+        sink, port = self.enter(Page("", "text/plain")), free_port()
+        writers = "".join(f'loki.write "w{i}" {{\nendpoint {{\nurl = "http://{sink.address}/{i}"\nbatch_wait = "1h"\n}}\n}}\n' for i in range(200))
+        receivers = ", ".join(f"loki.write.w{i}.receiver" for i in range(200))
+        alloy = self.start(f'loki.source.api "a" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\nforward_to = [{receivers}]\n}}\n{writers}')
+        eventually(lambda: is_listening("tcp", port))
+        push = json.dumps({"streams": [{"stream": {"a": "b"}, "values": [["1", "x" * 1000]] * 700}]}).encode()
+        self.assertEqual(post(port, "/loki/api/v1/push", push, {"Content-Type": "application/json"}), 204)
+        self.assertLess(peak_bytes(alloy.child.pid), LIMIT / 0.9)
+
     def test_results_with_many_outputs_are_refused_in_time(self):
         target = self.enter(Page("".join(f'm{{a="{i}",pod="p"}} 1\n' for i in range(30_000)), "text/plain"))
         alloy = self.start(QUANTILES % target.address)
