@@ -153,16 +153,18 @@ std::vector<ReadMark> find_quiet_marks(const Turn& turn, const FoundFile& found)
   return marks;
 }
 
+// An old log that is restored is a new file, but keeps the time of its text.
+bool is_young(const FileInfo& file, ReadMarks& marks) {
+  return file.is_birth_known && std::min(file.born_ns, file.modified_ns) > marks.new_since_ns();
+}
+
 std::optional<StartPosition> find_start_position(Turn& turn, const FoundFile& found) {
   const FileInfo& file = found.info;
   const TailSettings& settings = *turn.settings;
   const PositionsFile& positions = turn.environment.positions;
   int64_t offset = stored_position(turn);
-  // An old log that is restored is a new file, but keeps the time of its text.
-  const bool is_young =
-      file.is_birth_known && std::min(file.born_ns, file.modified_ns) > turn.marks().new_since_ns();
-  const bool is_new =
-      (is_young || !settings.tail_from_end) && positions.all_of(turn.key.path).empty();
+  const bool is_new = (is_young(file, turn.marks()) || !settings.tail_from_end) &&
+                      positions.all_of(turn.key.path).empty();
   bool is_from_end = settings.tail_from_end && !is_new;
   if (const auto text = positions.get(turn.key)) {
     const auto position = parse_position(*text);

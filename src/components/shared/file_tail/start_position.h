@@ -19,6 +19,9 @@ bool take_quiet_marks(Turn& turn, const FoundFile* at_path);
 // Returns the marks of such logs whose old text the target leaves out if the file has it.
 std::vector<ReadMark> find_quiet_marks(const Turn& turn, const FoundFile& found);
 
+// Tells whether a log is so new that `tail_from_end` skips nothing of it.
+bool is_young(const FileInfo& file, ReadMarks& marks);
+
 // Says where to begin the first file of a target that has no marks.
 struct StartPosition {
   int64_t offset = 0;

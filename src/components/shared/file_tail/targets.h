@@ -109,7 +109,8 @@ class TailedTargets {
   bool reconcile(const FileSearch& search);
   // Tells whether the last reconcile() has left targets waiting for other components.
   bool awaits_others() const { return !awaited_.empty(); }
-  // Tells whether reconcile() could now begin targets that it has left waiting for memory.
+  // Tells whether reconcile() could now begin targets that it has left waiting for memory, or
+  // has to look after them.
   bool has_room_for_waiting() const;
   // Returns when the patterns may match other files, or after the period. It must not run at the
   // same time as reconcile().
@@ -185,6 +186,12 @@ class TailedTargets {
   bool may_be_recreated(const PositionKey& key) const REQUIRES(mutex_);
   bool is_leaving(const std::string& path) const REQUIRES(mutex_);
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
+  struct WaitingLog {
+    FileInfo file;
+    bool needs_mark = false;
+    bool is_gone = false;
+  };
+  std::optional<WaitingLog> look_at_waiting(const PositionKey& key, bool is_from_end) const;
   void note_waiting(const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh,
                     const HangingMounts& hanging);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,
@@ -254,7 +261,9 @@ class TailedTargets {
   std::map<PositionKey, std::shared_ptr<Tail>> tails_ GUARDED_BY(mutex_);
   static constexpr size_t target_bytes = 6 << 10;
   TargetRoom room_ GUARDED_BY(mutex_){target_bytes};
-  std::map<std::string, FileInfo> waiting_;  // Their files, when they began to wait for room.
+  std::map<std::string, WaitingLog> waiting_;  // The keys are paths.
+  // The marks of waiting logs would expire without a search.
+  SteadyTime renew_waiting_at_ GUARDED_BY(mutex_) = SteadyTime::max();
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
   Retired retired_ GUARDED_BY(mutex_);

@@ -1,6 +1,7 @@
 // Tells others how the targets of a component are doing.
 #include <fmt/format.h>
 
+#include "components/shared/file_tail/start_position.h"
 #include "components/shared/file_tail/targets.h"
 
 namespace alloy::file_tail {
@@ -31,42 +32,60 @@ std::set<std::string> TailedTargets::problems() const {
   return problems;
 }
 
-// A log that waits for memory is marked like a quiet one, so its reader finds what has been written
-// and rotated meanwhile, even after a restart. One that has gone instead is counted.
+// Looks at a log that begins to wait. Its size becomes that of the text which is to be skipped.
+std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(const PositionKey& key,
+                                                                        bool is_from_end) const {
+  FileInfo file = inspect(key.path).value_or(FileInfo());
+  if (!file.is_regular) return std::nullopt;
+  if (!is_from_end || is_young(file, *options_.marks)) file.size = 0;
+  return WaitingLog{file, is_from_end && options_.marks->find(key).empty()};
+}
+
+// A log that waits to begin at its end is marked like a quiet one, so its reader finds what has
+// been written meanwhile, even after a restart. One that goes unread is counted.
 void TailedTargets::note_waiting(const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh,
                                  const HangingMounts& hanging) {
   MutexLock lock(mutex_);
   const bool is_short = room_.waiting() > 0;
+  const bool is_from_end = settings_->tail_from_end;
+  renew_waiting_at_ = is_short ? options_.clock.steady() + 5min : SteadyTime::max();
   lock.unlock();
-  if (!is_short && waiting_.empty()) return;
+  size_t gone = 0;
+  for (auto& [path, log] : waiting_) {
+    if (hanging.concern(path)) continue;
+    const FileInfo now = inspect(path).value_or(FileInfo());
+    const auto next = wanted.lower_bound({path, ""});
+    const bool is_wanted = next != wanted.end() && next->first.path == path;
+    log.is_gone = now.inode != log.file.inode;
+    if (log.is_gone || (!is_wanted && now.size > log.file.size)) ++gone;
+  }
   auto former = std::exchange(waiting_, {});
+  for (const auto& tail : fresh)
+    if (const auto known = former.find(tail->key().path); known != former.end())
+      tail->set_first_seen(known->second.file);
+  for (const auto& [path, log] : former)
+    if (hanging.concern(path)) waiting_.emplace(path, log);
   for (const auto& [key, labels] : wanted) {
     if (!is_short || hanging.concern(key.path) || find_target(key)) continue;
     const auto known = former.find(key.path);
-    const FileInfo file =
-        known != former.end() ? known->second : inspect(key.path).value_or(FileInfo());
-    if (!file.is_regular) continue;
-    waiting_.emplace(key.path, file);
-    if (options_.quiet != nullptr && options_.marks->find(key).empty())
-      options_.quiet->note(key.path, file.size);
-  }
-  // Such a mark expires if no search renews it.
-  for (const auto& tail : fresh)
-    if (const auto known = former.extract(tail->key().path)) tail->set_first_seen(known.mapped());
-  size_t gone = 0;
-  for (const auto& [path, file] : former) {
-    if (hanging.concern(path)) waiting_.emplace(path, file);
-    if (!waiting_.contains(path) && inspect(path).value_or(FileInfo()).inode != file.inode) ++gone;
+    auto log = known == former.end() ? look_at_waiting(key, is_from_end) : known->second;
+    if (log && log->is_gone) log = look_at_waiting(key, false);  // Its successor is all new.
+    if (!log) continue;
+    waiting_.emplace(key.path, *log);
+    if (log->needs_mark && options_.quiet != nullptr)
+      options_.quiet->note(key.path, log->file.size);
   }
   if (gone == 0) return;
-  options_.logger.warn("files have gone while they waited for memory", {{"count", gone}});
+  options_.logger.warn("files or their targets have gone while they waited for memory",
+                       {{"count", gone}});
   lock.lock();
   losses_.vanished += gone;
 }
 
 bool TailedTargets::has_room_for_waiting() const {
   const MutexLock lock(mutex_);
-  return room_.is_worth_a_pass(tails_.size() + retired_.size());
+  return options_.clock.steady() >= renew_waiting_at_ ||
+         room_.is_worth_a_pass(tails_.size() + retired_.size());
 }
 
 }  // namespace alloy::file_tail

@@ -134,7 +134,7 @@ Result<> PostgresConnection::wait_for_result() {
     if (pq.consume_input(handle_) == 0) return problem();
     // The library gathers a whole row before it tells its size, and then two copies are made.
     const uint64_t grown = std::max(resident_bytes(), *resident_before) - *resident_before;
-    if (grown >> 20 == 0 || fits_again(2 * grown)) continue;
+    if (grown <= program_memory_limit() / 16 || fits_again(2 * grown)) continue;
     pq.finish(std::exchange(handle_, nullptr));  // Nothing else frees its buffer.
     return no_memory();
   }

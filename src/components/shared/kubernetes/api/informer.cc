@@ -297,6 +297,7 @@ Task<> Informer::run(StopToken stop) {
   while (!stop.stop_requested() && (version_ || !only_watches_)) {
     const auto result = co_await step(stop);
     if (stop.stop_requested()) break;
+    sweep();
     if (!result && result.error().kind() == ErrorKind::not_found) {
       version_.reset();  // Status 410 means that the version has expired.
     } else if (!result) {
