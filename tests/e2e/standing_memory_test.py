@@ -119,6 +119,9 @@ class StandingMemory(Story):
                   f'loki.write "w" {{\nendpoint {{ url = "{sink.url}" }}\n}}\n')
         alloy = self.start(config.replace("PATTERN", "*"))
         eventually(lambda: "files wait, because memory is short" in alloy.log(), 60, "files to wait")
+        # The first files are opened after all others have been looked at.
+        with paths[0].open("a", buffering=1) as first:
+            eventually(lambda: first.write("first\n") and "first" in sink.lines, 60, "the first file")
         with paths[-1].open("a") as last:
             last.write("new\n")
         paths[-2].unlink()
@@ -130,7 +133,7 @@ class StandingMemory(Story):
         alloy.config_path.write_text(config.replace("PATTERN", "299*"))
         alloy.start()
         eventually(lambda: "newer" in sink.lines, 60, "the new lines")
-        self.assertEqual(list(sink.lines), ["new", "newer"])
+        self.assertEqual([line for line in sink.lines if line != "first"], ["new", "newer"])
 
     def test_scrapes_of_a_page_with_many_families_do_not_copy_them(self):
         receiver, page = free_port(), free_port()
@@ -175,6 +178,16 @@ class StandingMemory(Story):
         push = json.dumps({"streams": [{"stream": {"a": "b"}, "values": [["1", "x" * 1000]] * 700}]}).encode()
         self.assertEqual(post(port, "/loki/api/v1/push", push, {"Content-Type": "application/json"}), 204)
         self.assertLess(peak_bytes(alloy.child.pid), LIMIT / 0.9)
+
+    def test_blocks_of_very_many_streams_all_arrive(self):
+        sink, log = self.enter(LogSink()), self.folder / "a.log"
+        log.write_text("".join(f"{i:080}\n" for i in range(100_000)))
+        alloy = self.start(f'loki.source.file "f" {{\ntargets = [{{__path__ = "{log}"}}]\nforward_to = [loki.process.p.receiver]\n}}\n'
+                           'loki.process "p" {\nstage.regex { expression = "(?P<id>.*)" }\nstage.labels { values = {id = ""} }\n'
+                           'stage.multiline { firstline = "^0" }\nforward_to = [loki.write.w.receiver]\n}\n'
+                           f'loki.write "w" {{\nendpoint {{ url = "{sink.url}" }}\n}}\n')
+        eventually(lambda: len(sink.lines) == 100_000, 60, "all lines")
+        self.check_peak(alloy)
 
     def test_results_with_many_outputs_are_refused_in_time(self):
         target = self.enter(Page("".join(f'm{{a="{i}",pod="p"}} 1\n' for i in range(30_000)), "text/plain"))

@@ -73,7 +73,7 @@ Write::Write(Options options)
       series_(this->options().services.get<SeriesStore>()),
       writer_input_(std::make_shared<WriterInput>(this->options().global_id() + ".receiver",
                                                   this->options().services.find<MemoryBudget>(),
-                                                  this->options().metrics)),
+                                                  clock(), this->options().metrics)),
       queue_metrics_(this->options().metrics),
       sending_(
           outgoing::sending_executor(this->options().services, this->options().executor).any()),

@@ -22,10 +22,22 @@ bool has_many_streams(const LogBatch& batch) {
 
 }  // namespace
 
+// Sources may hold all that memory in such batches too. So one passes after each second of
+// refusals.
+bool WriterInput::waits_for_memory(const LogBatch& batch) {
+  if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::full) || !has_many_streams(batch))
+    return false;
+  const SteadyTime now = clock_.steady();
+  SteadyTime since = SteadyTime::max();
+  if (refusing_since_.compare_exchange_strong(since, now) || now - since < 1s) return true;
+  refusing_since_ = SteadyTime::max();
+  return false;
+}
+
 Result<> WriterInput::take(const LogBatch& batch) {
   return with_recipients([&](const auto& outboxes) -> Result<> {
     if (outboxes.empty()) return fail(name() + " has no queue to write to");
-    if (memory_ != nullptr && memory_->is_at_least(MemoryLevel::full) && has_many_streams(batch)) {
+    if (waits_for_memory(batch)) {
       metrics_
           .counter("alloy_log_batches_refused_total",
                    "Batches that their sources have to hold back and hand on again.",

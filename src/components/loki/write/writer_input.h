@@ -15,9 +15,10 @@ namespace alloy::loki::write {
 class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox>,
                           public outgoing::LeadsLinesToDestinations {
  public:
-  WriterInput(std::string name, MemoryBudget* memory, MetricRegistry& metrics)
+  WriterInput(std::string name, MemoryBudget* memory, Clock& clock, MetricRegistry& metrics)
       : outgoing::WriterInput<LogBatch, Outbox>(std::move(name)),
         memory_(memory),
+        clock_(clock),
         metrics_(metrics),
         received_(metrics.counter("alloy_writer_received_entries_total",
                                   "Entries that were taken in.", flow::in(flow::logs))) {}
@@ -27,8 +28,11 @@ class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox>,
  private:
   // Refuses while the queue or the memory is full, so that the sources wait.
   Result<> take(const LogBatch& batch) override;
+  bool waits_for_memory(const LogBatch& batch);
 
   MemoryBudget* memory_;  // Null: never full.
+  Clock& clock_;
+  std::atomic<SteadyTime> refusing_since_ = SteadyTime::max();
   MetricRegistry& metrics_;
   Counter& received_;
 };

@@ -46,7 +46,8 @@ void JoiningStage::set_head(Joiner::Group& group, Line& line, Run& run) {
       std::exchange(group.head.line, std::make_unique<HeldLine>(line, nullptr, run));
   if (former != nullptr) group.head.line->suspects.add(former->suspects);
   line.text = text;
-  size_t bytes = bytes_of(line.labels.get()) + bytes_of(line.metadata);
+  constexpr size_t bytes_of_empty_head = 1 << 10;
+  size_t bytes = bytes_of_empty_head + bytes_of(line.labels.get()) + bytes_of(line.metadata);
   line.extracted.for_each([&](std::string_view, const ExtractedValue& value) {
     if (value.is_text()) bytes += value.raw_text().size();
   });
