@@ -102,7 +102,8 @@ TEST_CASE_FIXTURE(Fixture, "while memory is full, only the sources of many strea
   CHECK(refused.error().kind() == ErrorKind::full);
   CHECK(limited.metric("alloy_log_batches_refused_total") == 1);
   // Their source may hold the memory, so they don't wait for ever.
-  CHECK(eventually([&] { return receiver->receive({.entries = entries}).has_value(); }));
+  limited.clock().advance(1s);
+  CHECK(receiver->receive({.entries = entries}));
   CHECK_FALSE(receiver->receive({.entries = entries}));
   used = 10;
   CHECK(eventually([&] { return receiver->receive({.entries = entries}).has_value(); }));

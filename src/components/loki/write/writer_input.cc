@@ -25,13 +25,16 @@ bool has_many_streams(const LogBatch& batch) {
 // Sources may hold all that memory in such batches too. So one passes after each second of
 // refusals.
 bool WriterInput::waits_for_memory(const LogBatch& batch) {
-  if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::full) || !has_many_streams(batch))
+  constexpr SteadyTime never = SteadyTime::max();
+  if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::full)) {
+    if (refusing_since_.load() != never) refusing_since_ = never;
     return false;
+  }
+  if (!has_many_streams(batch)) return false;
   const SteadyTime now = clock_.steady();
-  SteadyTime since = SteadyTime::max();
-  if (refusing_since_.compare_exchange_strong(since, now) || now - since < 1s) return true;
-  refusing_since_ = SteadyTime::max();
-  return false;
+  SteadyTime since = never;
+  return refusing_since_.compare_exchange_strong(since, now) || now - since < 1s ||
+         !refusing_since_.compare_exchange_strong(since, never);
 }
 
 Result<> WriterInput::take(const LogBatch& batch) {

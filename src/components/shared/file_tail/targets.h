@@ -188,10 +188,12 @@ class TailedTargets {
   std::vector<std::shared_ptr<Tail>> begin_new(const Labels& wanted);
   struct WaitingLog {
     FileInfo file;
+    bool has_marks = false;
     bool needs_mark = false;
-    bool is_gone = false;
   };
-  std::optional<WaitingLog> look_at_waiting(const PositionKey& key, bool is_from_end) const;
+  std::optional<WaitingLog> look_at_waiting(const PositionKey& key,
+                                            const TailSettings& settings) const;
+  size_t follow_waiting(const Labels& wanted, const HangingMounts& hanging);
   void note_waiting(const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh,
                     const HangingMounts& hanging);
   std::vector<std::shared_ptr<Tail>> begin_vanished(const Labels& wanted,

@@ -32,13 +32,37 @@ std::set<std::string> TailedTargets::problems() const {
   return problems;
 }
 
-// Looks at a log that begins to wait. Its size becomes that of the text which is to be skipped.
-std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(const PositionKey& key,
-                                                                        bool is_from_end) const {
-  FileInfo file = inspect(key.path).value_or(FileInfo());
-  if (!file.is_regular) return std::nullopt;
-  if (!is_from_end || is_young(file, *options_.marks)) file.size = 0;
-  return WaitingLog{file, is_from_end && options_.marks->find(key).empty()};
+// Looks at a log that begins to wait. Its size becomes that of the text which nobody has to read.
+std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(
+    const PositionKey& key, const TailSettings& settings) const {
+  WaitingLog log{.file = inspect(key.path).value_or(FileInfo()),
+                 .has_marks = !options_.marks->find(key).empty()};
+  if (!log.file.is_regular) return std::nullopt;
+  log.needs_mark = !log.has_marks && (settings.tail_from_end || settings.skips_first_quiet);
+  if (log.has_marks ? has_unread_rest(key)
+                    : !settings.tail_from_end || is_young(log.file, *options_.marks))
+    log.file.size = 0;
+  return log;
+}
+
+// Returns how many of the waiting logs have gone with text that no reader will find.
+size_t TailedTargets::follow_waiting(const Labels& wanted, const HangingMounts& hanging) {
+  size_t gone = 0;
+  for (auto& [path, log] : waiting_) {
+    if (hanging.concern(path)) continue;
+    const auto now = inspect(path);
+    const bool is_other =
+        now ? now->inode != log.file.inode : now.error().kind() == ErrorKind::not_found;
+    if (const auto next = wanted.lower_bound({path, ""});
+        next == wanted.end() || next->first.path != path) {
+      if (is_other || (now && now->size > log.file.size)) ++gone;
+    } else if (is_other && now) {
+      if (!log.has_marks && !log.needs_mark) ++gone;  // A mark leads to the rotated file.
+      log.file = *now;
+      log.file.size = 0;
+    }
+  }
+  return gone;
 }
 
 // A log that waits to begin at its end is marked like a quiet one, so its reader finds what has
@@ -47,19 +71,11 @@ void TailedTargets::note_waiting(const Labels& wanted, std::span<const std::shar
                                  const HangingMounts& hanging) {
   MutexLock lock(mutex_);
   const bool is_short = room_.waiting() > 0;
-  const bool is_from_end = settings_->tail_from_end;
+  const auto settings = settings_;
   renew_waiting_at_ = is_short ? options_.clock.steady() + 5min : SteadyTime::max();
   lock.unlock();
-  size_t gone = 0;
-  for (auto& [path, log] : waiting_) {
-    if (hanging.concern(path)) continue;
-    const FileInfo now = inspect(path).value_or(FileInfo());
-    const auto next = wanted.lower_bound({path, ""});
-    const bool is_wanted = next != wanted.end() && next->first.path == path;
-    log.is_gone = now.inode != log.file.inode;
-    if (log.is_gone || (!is_wanted && now.size > log.file.size)) ++gone;
-  }
-  auto former = std::exchange(waiting_, {});
+  const size_t gone = follow_waiting(wanted, hanging);
+  const auto former = std::exchange(waiting_, {});
   for (const auto& tail : fresh)
     if (const auto known = former.find(tail->key().path); known != former.end())
       tail->set_first_seen(known->second.file);
@@ -68,8 +84,7 @@ void TailedTargets::note_waiting(const Labels& wanted, std::span<const std::shar
   for (const auto& [key, labels] : wanted) {
     if (!is_short || hanging.concern(key.path) || find_target(key)) continue;
     const auto known = former.find(key.path);
-    auto log = known == former.end() ? look_at_waiting(key, is_from_end) : known->second;
-    if (log && log->is_gone) log = look_at_waiting(key, false);  // Its successor is all new.
+    const auto log = known == former.end() ? look_at_waiting(key, *settings) : known->second;
     if (!log) continue;
     waiting_.emplace(key.path, *log);
     if (log->needs_mark && options_.quiet != nullptr)
