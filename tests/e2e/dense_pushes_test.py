@@ -204,8 +204,8 @@ class DensePushes(Story):
         send = self.start(("otelcol.receiver.otlp", "http"), behind='otelcol.exporter.prometheus "a" { forward_to = [] }\n',
                           limit=96 * MIB, otlp_signal="metrics")
         statuses = set()
-        for push in range(8):
-            labels = (field(7, field(1, b"k") + field(2, field(1, b"%d-%d" % (push, i)))) for i in range(150_000))
+        for number in range(8):
+            labels = (field(7, field(1, b"k") + field(2, field(1, b"%d-%d" % (number, i)))) for i in range(150_000))
             points = b"".join(field(1, b"\x21" + bytes(8) + each) for each in labels)
             statuses.add(send(field(1, field(2, field(2, field(1, b"m") + field(5, points))))))
         self.assertEqual(statuses, {200, 503})

@@ -206,6 +206,13 @@ class StandingMemory(Story):
         eventually(lambda: "too_many_series" in http(url)[1], 30, "a page that tells of dropped series")
         self.check_peak(alloy)
 
+    def test_the_difference_after_a_reload_of_many_lines_takes_little_memory(self):
+        config = 'discovery.relabel "r" {\ntargets = [\n' + "".join(f'{{a = "old {i}"}},\n' for i in range(2_000)) + "]\n}\n"
+        alloy = self.start(config)
+        self.assertEqual(alloy.reload(config.replace("old", "new"))[0], 200)
+        self.assertEqual(set(together(4, lambda _: http(alloy.url("/api/v1/configuration"))[0])), {200})
+        self.check_peak(alloy)
+
     def test_joined_objects_are_charged_in_full(self):
         alloy = self.start("")
         status, body = alloy.reload(

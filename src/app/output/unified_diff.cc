@@ -11,8 +11,9 @@ namespace {
 
 constexpr size_t context = 3;
 
-// The number of edits to search for. Texts that differ by more are shown as completely replaced.
-constexpr int64_t edits_max = 4000;
+// The number of edits to search for. Texts that differ by more are shown as completely replaced,
+// because the search takes twice the square of this number in bytes.
+constexpr int64_t edits_max = 2000;
 
 // The lines of a text with their line ends.
 std::vector<std::string_view> lines_of(std::string_view text) {
@@ -55,7 +56,7 @@ class ShortestEdits {
 
   int64_t reach(int64_t edits, int64_t diagonal) const {
     if (edits < 0 || diagonal < -edits || diagonal > edits) return -1;
-    return reached_[static_cast<size_t>(edits)][static_cast<size_t>(diagonal + edits)];
+    return reached_[static_cast<size_t>(edits)][static_cast<size_t>(diagonal + edits) / 2];
   }
   // Tells whether the best way to the diagonal ends with adding a line of `to`.
   bool comes_by_adding(int64_t edits, int64_t diagonal) const {
@@ -71,7 +72,7 @@ class ShortestEdits {
 
   // Goes as far as one more edit leads; true at the end of both lists.
   bool advance(int64_t edits) {
-    std::vector<int64_t> row(static_cast<size_t>(2 * edits + 1), -1);
+    std::vector<int32_t> row(static_cast<size_t>(edits + 1), -1);
     bool is_done = false;
     for (int64_t diagonal = -edits; diagonal <= edits && !is_done; diagonal += 2) {
       int64_t x = start(edits, diagonal);
@@ -81,7 +82,7 @@ class ShortestEdits {
         ++x;
         ++y;
       }
-      row[static_cast<size_t>(diagonal + edits)] = x;
+      row[static_cast<size_t>(diagonal + edits) / 2] = static_cast<int32_t>(x);
       is_done = x >= size(from_) && y >= size(to_);
     }
     reached_.push_back(std::move(row));
@@ -109,7 +110,7 @@ class ShortestEdits {
 
   const Lines& from_;
   const Lines& to_;
-  std::vector<std::vector<int64_t>> reached_;
+  std::vector<std::vector<int32_t>> reached_;  // Edits only reach every second diagonal.
 };
 
 // "12,3", "12" for a single line, and "11,0" for none behind line 11.
