@@ -92,6 +92,12 @@ class Sources(CollectorStory):
                               capture_output=True, text=True, check=False)
         self.assertIn('unexpected token "${env:S}"', done.stderr)
 
+    def test_a_conversion_shows_no_password_of_an_unsupported_reference(self):
+        file = self.write("c.yaml", config("debug", {}, "${http://u:PRIVATE@127.0.0.1:1/v}"))
+        done = subprocess.run([ALLOY, "convert", "--source-format=otelcol", file], capture_output=True, text=True, check=False)
+        self.assertIn("is not supported for uri", done.stderr)
+        self.assertNotIn("PRIVATE", done.stderr)
+
     def test_a_stop_ends_the_download_of_a_reload(self):
         hangs, is_asked, is_over = threading.Event(), threading.Event(), threading.Event()
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "syntax/literal.h"
 
@@ -25,9 +26,9 @@ Result<std::string> mark(std::string_view reference) {
       colon != std::string_view::npos && !reference.substr(colon).starts_with(":-")) {
     const std::string_view scheme = reference.substr(0, colon);
     if (scheme != "env")
-      return fail(
-          fmt::format("scheme {} is not supported for uri {}", quote(scheme), quote(reference)),
-          ErrorKind::invalid);
+      return fail(fmt::format("scheme {} is not supported for uri {}", quote(scheme),
+                              quote(hide_url_secrets(std::string(reference)))),
+                  ErrorKind::invalid);
     name = reference.substr(colon + 1);
   }
   const size_t otherwise = name.find(":-");
