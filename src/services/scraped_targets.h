@@ -40,8 +40,10 @@ struct TargetAnswer {
   std::string status_line;
   std::string content_type;
   Duration duration{};
-  std::string body;            // As text.
-  std::vector<Series> series;  // The series that would be passed on, without native histograms.
+  size_t body_bytes = 0;
+  std::string body;            // Its beginning, as text.
+  size_t series_total = 0;     // The series that would be passed on, without native histograms.
+  std::vector<Series> series;  // The first of them.
   std::string error;           // The reason why nothing would be passed on, or empty.
 };
 

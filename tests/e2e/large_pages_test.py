@@ -2,6 +2,7 @@
 import concurrent.futures
 import gzip
 import json
+import re
 import socket
 import subprocess
 import unittest
@@ -11,6 +12,7 @@ import urllib.request
 from http_targets import Quiet, Server
 from peers import Alloy, Story, eventually, http
 from products_test import MIB, peak_bytes
+from standing_memory_test import Page
 
 LIMIT = 200
 
@@ -50,6 +52,23 @@ class LargePages(Story):
         self.assertIn("left_out", json.loads(shortened[1])["exports"][0]["value"]["value"][-1])
         # On a busy machine, the limit of time comes first.
         self.assertRegex(self.ask_at_once("/graphql?query=" + query)[0][1], "memory limit|more than 10 seconds")
+
+    def fetch_target_with(self, series):
+        target = self.enter(Page("".join(f'm{{n="{i}"}} 1\n' for i in range(series)), "text/plain; version=0.0.4"))
+        self.start(f'prometheus.scrape "s" {{\ntargets = [{{__address__ = "{target.address}"}}]\nforward_to = []\nscrape_interval = "1000h"\n}}',
+                   limit="128MiB")
+        key = eventually(lambda: re.search(r'"target":"(\w+)"', http(self.alloy.url("/api/v1/targets"))[1]))[1]
+        answer = json.loads(http(self.alloy.url(f"/api/v1/targets/fetch?component=prometheus.scrape.s&target={key}"), method="POST", timeout=300)[1])
+        self.assertLess(peak_bytes(self.alloy.child.pid), 128 * MIB)
+        self.assertEqual(len(answer["body"]), 256 << 10)
+        return answer
+
+    def test_a_look_at_a_large_target_shows_its_beginning_and_counts_the_rest(self):
+        answer = self.fetch_target_with(300_000)
+        self.assertEqual((answer["error"], answer["series_total"], len(answer["series"])), ("", 300_000, 2000))
+
+    def test_a_look_at_a_target_that_does_not_fit_says_so(self):
+        self.assertIn("memory limit of 128 MiB", self.fetch_target_with(900_000)["error"])
 
     def start_exporter(self, name_bytes, count, **options):
         url = self.serve({"cluster_name": "x" * name_bytes, "version": {"number": "7.0.0"},

@@ -73,8 +73,11 @@ struct OneTarget final : ScrapeSource {
   }
   TargetCounts count_targets() const override { return {.down = 1, .error = "connection refused"}; }
   static Task<Result<TargetAnswer>> answer() {
-    co_return TargetAnswer{
-        .status_line = "200 OK", .body = "x 1\n", .series = {{LabelSet({{"__name__", "x"}}), 1}}};
+    co_return TargetAnswer{.status_line = "200 OK",
+                           .body_bytes = 4,
+                           .body = "x 1\n",
+                           .series_total = 1,
+                           .series = {{LabelSet({{"__name__", "x"}}), 1}}};
   }
   FetchTarget fetch_of(uint64_t key) const override {
     if (key != 0xAB) return {};

@@ -1,7 +1,6 @@
 #include "services/pages/targets_api.h"
 
 #include <algorithm>
-#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -18,9 +17,6 @@ namespace {
 
 using net::ServerRequest;
 using net::ServerResponse;
-
-constexpr size_t shown_body_bytes_max = 256 << 10;
-constexpr size_t shown_series_max = 2000;
 
 double seconds_of(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
@@ -125,11 +121,9 @@ void write_series(JsonWriter& json, const TargetAnswer::Series& series,
 
 void write_all_series(JsonWriter& json, std::vector<TargetAnswer::Series> all,
                       std::vector<NextRules> behind) {
-  json.key("series_total").count(all.size()).key("series").open('[');
+  json.key("series").open('[');
   const auto rules = std::make_shared<const std::vector<NextRules>>(std::move(behind));
-  for (TargetAnswer::Series& series : all | std::views::take(shown_series_max)) {
-    // The scrape had no more room for labels.
-    if (series.labels.size() == 0) break;
+  for (TargetAnswer::Series& series : all) {
     const size_t kept_bytes = bytes_of_labels(series.labels);
     auto write = [rules, one = std::move(series)](JsonWriter& out) {
       write_series(out, one, *rules);
@@ -163,8 +157,8 @@ Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, StopTok
       .number(seconds_of(answer->duration))
       .key("error")
       .text(hide_url_secrets(answer->error));
-  json.key("bytes").count(answer->body.size());
-  json.key("body").text(std::string_view(answer->body).substr(0, shown_body_bytes_max));
+  json.key("bytes").count(answer->body_bytes).key("body").text(answer->body);
+  json.key("series_total").count(answer->series_total);
   write_all_series(json, std::move(answer->series), rules_behind(*api, component));
   co_return json_answer(json.close('}'), closing);
 }

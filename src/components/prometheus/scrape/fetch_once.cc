@@ -1,16 +1,24 @@
 #include "components/prometheus/scrape/fetch_once.h"
 
+#include <algorithm>
+
+#include "base/memory/memory_share.h"
 #include "base/text.h"
 #include "components/prometheus/scrape/protocols.h"
+#include "services/http/served_page.h"
 #include "signals/long_targets.h"
 
 namespace alloy::prometheus::scrape {
 namespace {
 
-// More than this nobody reads.
-constexpr size_t shown_body_bytes_max = 16 << 20;
-// Each series repeats the labels of its target. No answer has more, so the rest is only counted.
-constexpr size_t shown_labels_bytes_max = 128 << 20;
+constexpr size_t fetched_bytes_max = 16 << 20;
+// Nobody reads more than this, so the rest is only counted.
+constexpr size_t shown_body_bytes_max = 256 << 10;
+constexpr size_t shown_series_max = 2000;
+// Each series repeats the labels of its target.
+constexpr MemoryShare shown_labels_share{.parts = 16, .bytes_max = 128 << 20};
+// A line takes this much in the store, the cache and the batch, besides its text.
+constexpr size_t line_bytes = 200;
 
 // Protobuf as text, anything else as it is.
 Result<wire::TextFormat> make_readable(const LoopSettings& settings, std::string_view content_type,
@@ -29,26 +37,38 @@ Result<wire::TextFormat> make_readable(const LoopSettings& settings, std::string
   return wire::TextFormat::protobuf;
 }
 
+void show_series(std::span<const Sample> samples, const FetchServices& services,
+                 TargetAnswer& answer) {
+  answer.series_total = samples.size();
+  const size_t bytes_max = bytes_of_share(services.memory, shown_labels_share);
+  size_t bytes = 0;
+  for (const Sample& sample : samples.first(std::min(samples.size(), shown_series_max))) {
+    if (bytes > bytes_max) return;
+    answer.series.emplace_back(LabelSet::from_sorted(services.store.labels_of(*sample.series)),
+                               sample.value);
+    bytes += bytes_of_labels(answer.series.back().labels);
+  }
+}
+
 // Processes the body as a scrape does.
-Result<> take_in(const ScrapeTarget& target, const LoopSettings& settings, SeriesStore& store,
-                 int64_t time_ms, TargetAnswer& answer) {
-  if (answer.body.empty()) return {};
+Result<> take_in(const ScrapeTarget& target, const LoopSettings& settings,
+                 const FetchServices& services, TargetAnswer& answer) {
+  std::string& body = answer.body;
+  if (body.empty()) return {};
   IngestScratch scratch;
   scratch.clear();
-  TRY(const auto format, make_readable(settings, answer.content_type, scratch, answer.body));
-  Ingest ingest(store, target.public_labels);
+  TRY(const auto format, make_readable(settings, answer.content_type, scratch, body));
+  // Scrapes give way once memory has run out, and a look at a target must not cost their data.
+  PageMemory memory(services.memory);
+  const auto lines = static_cast<size_t>(std::ranges::count(body, '\n'));
+  if (!memory.promise(body.size() + lines * line_bytes)) return fail(memory.reason());
+  Ingest ingest(services.store, target.public_labels);
   ingest.configure(settings.ingest);
+  ingest.set_memory(services.memory);
   IngestCounts counts;
-  const auto read = ingest.read(answer.body, format, time_ms, scratch, counts);
-  if (read) {
-    size_t bytes = 0;
-    for (const Sample& sample : scratch.samples) {
-      TargetAnswer::Series& series = answer.series.emplace_back(LabelSet(), sample.value);
-      if (bytes > shown_labels_bytes_max) continue;
-      series.labels = LabelSet::from_sorted(store.labels_of(*sample.series));
-      bytes += bytes_of_labels(series.labels);
-    }
-  }
+  const int64_t time_ms = to_unix_milliseconds(services.clock.wall());
+  const auto read = ingest.read(body, format, time_ms, scratch, counts);
+  if (read) show_series(scratch.samples, services, answer);
   ingest.release();
   return read;
 }
@@ -57,7 +77,7 @@ Result<> take_in(const ScrapeTarget& target, const LoopSettings& settings, Serie
 
 Task<Result<TargetAnswer>> fetch_once(ScrapeTarget target,
                                       std::shared_ptr<const LoopSettings> settings,
-                                      SeriesStore& store, Clock& clock, StopToken stop) {
+                                      FetchServices services, StopToken stop) {
   if (!settings->forced_error.empty()) co_return fail(settings->forced_error);
   net::Request request;
   request.url = target.url;
@@ -65,21 +85,21 @@ Task<Result<TargetAnswer>> fetch_once(ScrapeTarget target,
   request.headers = {{"Accept", *settings->accept},
                      {"X-Prometheus-Scrape-Timeout-Seconds", format_double(timeout)}};
   request.timeout = target.timeout;
-  request.body_size_max = shown_body_bytes_max;
-  const SteadyTime start = clock.steady();
+  request.body_size_max = fetched_bytes_max;
+  const SteadyTime start = services.clock.steady();
   CO_TRY(net::Response response,
          co_await settings->client->fetch(std::move(request), std::move(stop)));
   TargetAnswer answer{.status_line = response.status_line,
                       .content_type = std::string(response.headers.get("Content-Type")),
-                      .duration = clock.steady() - start,
+                      .duration = services.clock.steady() - start,
                       .body = std::move(response.body)};
-  if (response.status != 200) {
+  if (response.status != 200)
     answer.error = "server returned HTTP status " + response.status_line;
-    co_return answer;
-  }
-  const int64_t time_ms = to_unix_milliseconds(clock.wall());
-  if (const auto taken = take_in(target, *settings, store, time_ms, answer); !taken)
+  else if (const auto taken = take_in(target, *settings, services, answer); !taken)
     answer.error = taken.error().message();
+  answer.body_bytes = answer.body.size();
+  answer.body.resize(std::min(answer.body_bytes, shown_body_bytes_max));
+  answer.body.shrink_to_fit();
   co_return answer;
 }
 

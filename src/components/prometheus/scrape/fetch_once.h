@@ -9,8 +9,15 @@
 
 namespace alloy::prometheus::scrape {
 
+// They belong to the program, so they outlive a scraper that is removed during the fetch.
+struct FetchServices {
+  SeriesStore& store;
+  Clock& clock;
+  MemoryBudget* memory = nullptr;
+};
+
 Task<Result<TargetAnswer>> fetch_once(ScrapeTarget target,
                                       std::shared_ptr<const LoopSettings> settings,
-                                      SeriesStore& store, Clock& clock, StopToken stop);
+                                      FetchServices services, StopToken stop);
 
 }  // namespace alloy::prometheus::scrape

@@ -103,10 +103,10 @@ void TargetLoop::add_to(TargetCounts& counts) const {
 }
 
 FetchTarget TargetLoop::fetch_for_show() const {
-  return
-      [now = current(), &store = environment_.store, &clock = environment_.clock](StopToken stop) {
-        return fetch_once(now->target, now->settings, store, clock, std::move(stop));
-      };
+  const FetchServices services{environment_.store, environment_.clock, environment_.memory};
+  return [now = current(), services](StopToken stop) {
+    return fetch_once(now->target, now->settings, services, std::move(stop));
+  };
 }
 
 // A target is first scraped at its place in the interval, within its term.
