@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <span>
 
+#include "base/memory/memory_share.h"
 #include "base/memory/scratch.h"
 #include "signals/log_batch.h"
 
@@ -21,15 +22,16 @@ class BatchBudget {
   explicit BatchBudget(const Scratch& scratch) : scratch_(scratch) {}
 
   void begin_batch() {
-    charged_ = 0;
-    batch_begin_ = taken();
+    charged_ = shares_ = 0;
     batch_end_ = line_end_ = taken() + batch_bytes_base;
   }
   // A line brings its own share, and gets less than half of the rest. Lines that are too costly
   // therefore leave enough for the others, unless there are about a hundred of them.
   void begin_line(size_t bytes) {
     const size_t left = batch_end_ - std::min(batch_end_, taken());
-    batch_end_ += growth_max * (bytes + empty_line_bytes);
+    const size_t share = growth_max * (bytes + empty_line_bytes);
+    shares_ += share;
+    batch_end_ += share;
     const size_t spare = left - std::min(left, reserve_bytes);
     line_end_ = batch_end_ - left + std::max(spare / 2, std::min(left, reserve_bytes / 128));
   }
@@ -39,7 +41,7 @@ class BatchBudget {
   bool is_exceeded() const { return taken() > line_end_; }
   void spend_line() { charged_ += line_end_ + 1 - std::min(line_end_ + 1, taken()); }
   // A stage that doesn't ask, or takes other memory than the scratch, is ended at this much.
-  size_t ceiling_bytes() const { return 2 * (batch_end_ - batch_begin_); }
+  size_t ceiling_bytes() const { return ceiling_base_ + 2 * shares_; }
 
  private:
   static constexpr size_t empty_line_bytes = 16;
@@ -47,8 +49,12 @@ class BatchBudget {
   size_t taken() const { return scratch_.bytes() + charged_; }
 
   const Scratch& scratch_;
+  // The line is dropped at the ceiling, so it gets all that a program at rest leaves of the limit.
+  const size_t ceiling_base_ =
+      std::clamp<size_t>(3 * bytes_of_share({.parts = 4, .bytes_max = batch_bytes_base}),
+                         reserve_bytes, 2 * batch_bytes_base);
   size_t charged_ = 0;
-  size_t batch_begin_ = 0;
+  size_t shares_ = 0;  // The lines of the batch have brought this much.
   size_t batch_end_ = 0;
   size_t line_end_ = 0;
 };
