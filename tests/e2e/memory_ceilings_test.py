@@ -1,4 +1,5 @@
 """Gives commands, updates, statements, stages and operators products that no budget has foreseen."""
+import concurrent.futures
 import json
 import subprocess
 import unittest
@@ -87,6 +88,36 @@ class Ceilings(Story):
             body = json.dumps({"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": text}}]}]}]}).encode()
             self.assertEqual(eventually(lambda: post(port, "/v1/logs", body, {"Content-Type": "application/json"})), status)
         self.assertLess(peak_bytes(alloy.child.pid), 700 * MIB)
+
+    def test_records_that_statements_multiply_take_turns(self):
+        port = free_port()
+        alloy = self.enter(Alloy(self.folder, (
+            f'otelcol.receiver.otlp "in" {{\nhttp {{ endpoint = "127.0.0.1:{port}" }}\noutput {{ logs = [otelcol.processor.transform.t.input] }}\n}}\n'
+            'otelcol.exporter.nop "end" { }\notelcol.processor.transform "t" {\n'
+            'statements { log = [for i in range(12) : `set(log.body, Concat([log.body, log.body], ""))`] }\n'
+            'output { logs = [otelcol.exporter.nop.end.input] }\n}\n'), EXPERIMENTAL, wrap=["env", "GOMEMLIMIT=128MiB"]))
+
+        def push(length):
+            body = json.dumps({"resourceLogs": [{"scopeLogs": [{"logRecords": [{"body": {"stringValue": "x" * length}}]}]}]}).encode()
+            return post(port, "/v1/logs", body, {"Content-Type": "application/json"})
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            answers = set(pool.map(lambda _: eventually(lambda: push(70_000)), range(12)))
+        self.assertEqual(answers - {503}, {400})
+        eventually(lambda: push(10) == 200)
+        self.assertLess(peak_bytes(alloy.child.pid), 128 * MIB)
+
+    def test_a_line_gets_no_more_than_the_memory_limit_has(self):
+        sink = self.enter(LogSink())
+        (self.folder / "a.log").write_text(f"before\n{'x' * 3000}\nafter\n")
+        alloy = self.enter(Alloy(self.folder, (
+            f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.folder}/a.log"}}]\nforward_to = [loki.process.p.receiver]\n}}\n'
+            'loki.process "p" {\nforward_to = [loki.write.w.receiver]\nstage.regex { expression = `%s` }\n}\n'
+            % "".join(f"(?P<g{i}>x)" for i in range(3000)) +
+            f'loki.write "w" {{\nendpoint {{\nurl = "{sink.url}"\nbatch_wait = "10ms"\n}}\n}}\n'), wrap=["env", "GOMEMLIMIT=128MiB"]))
+        eventually(lambda: "after" in sink.lines, 60)
+        self.assertEqual(sink.lines, {"before": 1, "after": 1})
+        self.assertEqual(alloy.metric_sum("alloy_loki_process_too_costly_lines_total"), 1)
+        self.assertLess(peak_bytes(alloy.child.pid), 150 * MIB)
 
     def test_a_search_in_xml_that_finds_each_node_many_times_fails(self):
         port = free_port()

@@ -24,4 +24,9 @@ void MemoryCeiling::refuse(size_t bytes) {
   throw Reached();
 }
 
+void MemoryCeiling::pass_threshold() {
+  threshold_ = none;
+  notice_();
+}
+
 }  // namespace alloy

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <new>
 #include <type_traits>
+#include <utility>
 
 #include "base/error.h"
 
@@ -23,17 +24,37 @@ class MemoryCeiling {
   struct Reached : std::bad_alloc {};
 
   explicit MemoryCeiling(uint64_t bytes_max) : outer_end_(end_) {
-    const auto bytes = static_cast<int64_t>(std::min<uint64_t>(bytes_max, none / 2));
-    end_ = std::min(end_, held_ + bytes);
+    end_ = std::min(end_, held_after(bytes_max));
   }
   ~MemoryCeiling() { end_ = outer_end_; }
   MemoryCeiling(const MemoryCeiling&) = delete;
   MemoryCeiling& operator=(const MemoryCeiling&) = delete;
 
+  // While this lives, `notice` is called once before work under a ceiling takes more than `bytes`.
+  // It runs inside the allocator, and may wait there.
+  class Threshold {
+   public:
+    Threshold(uint64_t bytes, void (*notice)())
+        : outer_begin_(std::exchange(threshold_, held_after(bytes))),
+          outer_notice_(std::exchange(notice_, notice)) {}
+    ~Threshold() {
+      threshold_ = outer_begin_;
+      notice_ = outer_notice_;
+    }
+    Threshold(const Threshold&) = delete;
+    Threshold& operator=(const Threshold&) = delete;
+
+   private:
+    const int64_t outer_begin_;
+    void (*const outer_notice_)();
+  };
+
   // The allocator calls the next three functions. require() throws Reached above the ceiling.
   static bool is_set() { return end_ != none; }
   static void require(size_t bytes) {
-    if (held_ > end_ || bytes > static_cast<uint64_t>(end_ - held_)) refuse(bytes);
+    const int64_t wanted = held_after(bytes);
+    if (wanted > end_) refuse(bytes);
+    if (wanted > threshold_) pass_threshold();
   }
   static void count(int64_t bytes) { held_ += bytes; }
 
@@ -41,10 +62,16 @@ class MemoryCeiling {
 
  private:
   static constexpr int64_t none = INT64_MAX;
+  static int64_t held_after(uint64_t bytes) {
+    return held_ + static_cast<int64_t>(std::min<uint64_t>(bytes, none / 2));
+  }
   static void refuse(size_t bytes);
+  static void pass_threshold();
 
   static inline constinit thread_local int64_t held_ = 0;
   static inline constinit thread_local int64_t end_ = none;
+  static inline constinit thread_local int64_t threshold_ = none;
+  static inline constinit thread_local void (*notice_)() = nullptr;
   const int64_t outer_end_;
 };
 

@@ -1,5 +1,7 @@
 #include "base/memory/memory_ceiling.h"
 
+#include <vector>
+
 #include <doctest/doctest.h>
 
 namespace alloy {
@@ -36,6 +38,16 @@ TEST_CASE("small allocations have a reserve above the ceiling, which ends too") 
     for (; steps < 100'000; ++steps) take_under_ceiling(1 << 10);
   }));
   CHECK(steps / 1024 == 16);
+}
+
+TEST_CASE("a threshold gives notice once, before the memory is taken") {
+  static int steps = 0;
+  static std::vector<int> noticed_at;
+  const MemoryCeiling::Threshold threshold(3 << 20, [] { noticed_at.push_back(steps); });
+  CHECK(under_ceiling(UINT64_MAX, [] {
+    for (; steps < 10; ++steps) take_under_ceiling(1 << 20);
+  }));
+  CHECK(noticed_at == std::vector{3});
 }
 
 TEST_CASE("an inner ceiling doesn't lift the outer one, and none holds while work is left") {

@@ -8,6 +8,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/system/thread_time.h"
+
 namespace alloy {
 
 using namespace std::chrono_literals;
@@ -27,6 +29,24 @@ TEST_CASE("a MemoryTurn that doesn't fit beside another one waits for its end") 
   std::this_thread::sleep_for(20ms);  // This gives the other thread time to go on wrongly.
   has_ended = true;
   first.reset();
+}
+
+TEST_CASE("the wait for a MemoryTurn doesn't time out while its holder computes") {
+  std::optional<MemoryTurn> first(std::in_place, MemoryTurn::exclusive);
+  std::atomic<bool> has_ended = false;
+  std::atomic<bool> has_overtaken = false;
+  const Duration before = cpu_time_of_thread();
+  const auto start = std::chrono::steady_clock::now();
+  std::jthread other([&] {
+    const MemoryTurn second(MemoryTurn::exclusive);
+    has_overtaken = !has_ended;
+  });
+  while (std::chrono::steady_clock::now() - start < 2200ms) continue;
+  has_ended = true;
+  first.reset();
+  other.join();
+  // A thread that gets hardly any time on a busy machine looks like one that waits.
+  CHECK((!has_overtaken || cpu_time_of_thread() - before < 500ms));
 }
 
 TEST_CASE("threads that ask for a further MemoryTurn get it one after the other") {

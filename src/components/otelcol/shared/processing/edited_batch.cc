@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_share.h"
 #include "components/otelcol/shared/batches/replaced_batch.h"
 #include "components/otelcol/shared/processing/data_error.h"
 #include "components/otelcol/shared/processing/offer.h"
@@ -14,6 +15,8 @@ namespace {
 
 // Larger batches are rare, and their memory is worth more than the time.
 constexpr size_t reused_batch_bytes_max = 1 << 20;
+
+size_t saturated_less(size_t bytes, size_t less) { return bytes - std::min(bytes, less); }
 
 // A processor may work on a copy of the batch that only has another delivery.
 otlp::Batch* spare_with_bytes_of(const otlp::Batch& batch) {
@@ -61,6 +64,7 @@ EditedBatch::EditedBatch(const otlp::Batch& batch, Clock& clock)
       clock_(clock),
       budget_(batch.encoded.size()),
       room_(take_room()),
+      reused_scratch_bytes_(room_->scratch.bytes()),
       telemetry_(batch.signal, batch.encoded, room_->scratch) {}
 
 EditedBatch::~EditedBatch() {
@@ -118,20 +122,21 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
       is_rewrite ? (Offer::terms().may_be_halved ? base / 2 : 2 * base) +
                        otlp::RequestBudget::memory_for_size(size, Offer::working_growth_max)
                  : Offer::working_bytes_max(size);
-  // Scratch memory that an earlier batch has left was taken already.
-  const size_t scratch_before = scratch().bytes();
-  const size_t bytes_without_turn = Offer::bytes_without_turn();
   constexpr size_t freed_per_held = 8;
   const auto taken = [this] { return scratch().bytes() + freed_bytes_ / freed_per_held; };
   const auto within_budget = [&](ottl::Context& item) -> Result<ottl::Verdict> {
-    if (item.scratch.bytes() > std::max(scratch_before, bytes_without_turn)) Offer::wait_for_turn();
     if (taken() > scratch_max) budget_.add_written(taken());
     if (budget_.is_exceeded()) TRY(budget_.check());
     return visit(item);
   };
   // The budget is only asked between items, and the work on one of them can multiply too.
-  const size_t bytes_max = 2 * scratch_max - std::min(scratch().bytes(), scratch_max);
+  const size_t held = scratch().bytes();
+  const size_t bytes_max =
+      saturated_less(scratch_max, held) + bytes_of_share({.parts = 8, .bytes_max = scratch_max});
   const auto visited = under_ceiling(bytes_max, [&] {
+    const MemoryCeiling::Threshold turn(
+        saturated_less(Offer::bytes_without_turn(), saturated_less(held, reused_scratch_bytes_)),
+        Offer::wait_for_turn);
     return telemetry_.visit(level, context, std::cref(within_budget), hollow, used, progress);
   });
   constexpr auto why = "the request is too large to process: the work on it takes more than ";

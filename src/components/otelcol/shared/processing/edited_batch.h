@@ -59,6 +59,7 @@ class EditedBatch {
   Clock& clock_;
   otlp::RequestBudget budget_;
   std::unique_ptr<Room> room_;
+  const size_t reused_scratch_bytes_;  // An earlier batch has taken them from the system.
   ottl::Telemetry telemetry_;
   std::shared_ptr<std::string> changed_;    // What result() has encoded.
   std::shared_ptr<std::string> rewritten_;  // If it is set, the telemetry borrows these bytes.

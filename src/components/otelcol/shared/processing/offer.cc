@@ -2,7 +2,8 @@
 
 #include <utility>
 
-#include "signals/otlp/request_budget.h"
+#include "base/linux/heap.h"
+#include "base/memory/memory_limit.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -26,14 +27,21 @@ size_t Offer::working_bytes_max(size_t batch_bytes) {
 }
 
 size_t Offer::bytes_without_turn() {
+  const bool has_turn = innermost_offer != nullptr && innermost_offer->has_waited_;
+  return has_turn ? SIZE_MAX : small_work_bytes_max();
+}
+
+size_t Offer::small_work_bytes_max() {
   const uint64_t limit = otlp::RequestBudget::memory_limit();
-  if (limit == 0 || innermost_offer == nullptr || innermost_offer->has_waited_) return SIZE_MAX;
+  if (limit == 0 || innermost_offer == nullptr) return SIZE_MAX;
   return limit / MemoryTurn::limit_fraction + terms().batch_bytes * otlp::RequestBudget::growth_max;
 }
 
 void Offer::wait_for_turn() {
   if (innermost_offer == nullptr || std::exchange(innermost_offer->has_waited_, true)) return;
   innermost_offer->turn_.emplace(MemoryTurn::exclusive);
+  // The allocator keeps what the last turn has freed for the thread that had it.
+  if (resident_bytes() > otlp::RequestBudget::memory_limit() / 2) trim_heap();
 }
 
 }  // namespace alloy::otelcol

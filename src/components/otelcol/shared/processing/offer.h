@@ -12,6 +12,7 @@
 
 #include "base/memory/memory_turn.h"
 #include "signals/otlp/batch.h"
+#include "signals/otlp/request_budget.h"
 
 namespace alloy::otelcol {
 
@@ -44,6 +45,8 @@ class Offer {
   // Returns the memory that the work on the batch may take before it has to wait_for_turn().
   // Without a memory limit, no work takes turns.
   static size_t bytes_without_turn();
+  // Returns the same, also if the offer has its turn already.
+  static size_t small_work_bytes_max();
   // The turn lasts until the offer ends, so it also covers the work of the next components.
   static void wait_for_turn();
 
@@ -57,11 +60,14 @@ class Offer {
 // Encodes telemetry into the empty `out`, and waits for the turn if it is large. If `out` is longer
 // than `bytes_max` afterwards, it may be incomplete.
 void encode_in_turn(const auto& telemetry, std::string& out, size_t bytes_max) {
-  const size_t small_max = std::min(Offer::bytes_without_turn(), bytes_max);
+  const size_t small_max = std::min(Offer::small_work_bytes_max(), bytes_max);
   telemetry.append_to(out, small_max);
   if (out.size() <= small_max || small_max == bytes_max) return;
   std::string().swap(out);
   Offer::wait_for_turn();
+  // A text that grows exists twice for a moment, while pages that aren't written take no memory.
+  const size_t expected_max = std::min<uint64_t>(bytes_max, otlp::RequestBudget::memory_limit());
+  out.reserve(expected_max + expected_max / 8);
   telemetry.append_to(out, bytes_max);
 }
 
