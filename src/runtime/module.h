@@ -133,6 +133,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // These methods propagate changed values to dependent nodes.
   void node_changed(Node& node) override;
+  void node_due(Node& node) override;
   static Task<> propagate(std::shared_ptr<Module> self, LoadBudget::Change held);
   void request_evaluations(const StructurePointer& structure,
                            const std::vector<NodePointer>& changed, const AsyncLock::Hold& hold);

@@ -27,6 +27,12 @@ void Module::node_changed(Node& node) {
   wake_propagation();
 }
 
+void Module::node_due(Node& node) {
+  const MutexLock lock(mutex_);
+  overdue_.push_back(node.shared_from_this());
+  wake_propagation();
+}
+
 // An inner module takes its texts when it is loaded, together with its new arguments.
 void Module::accept_prepared_texts(const Structure& structure) const {
   if (const auto texts = environment_.prepared_texts.get())

@@ -180,8 +180,8 @@ TEST_CASE_FIXTURE(GateFixture, "with memory full, known targets go on and new on
 TEST_CASE_FIXTURE(GateFixture, "new targets leave the headroom of components free") {
   used = 700;
   {
-    Headroom first(&memory);
-    Headroom second(&memory);
+    Headroom first;
+    Headroom second;
     first.set(150);
     second.set(900);
     second.set(150);
@@ -196,10 +196,10 @@ TEST_CASE_FIXTURE(GateFixture, "new targets leave the headroom of components fre
 
 TEST_CASE_FIXTURE(GateFixture, "of headrooms that are used in turn, the largest counts") {
   used = 700;
-  Headroom first(&memory, Headroom::Use::in_turn);
+  Headroom first(Headroom::Use::in_turn);
   first.set(150);
   {
-    Headroom second(&memory, Headroom::Use::in_turn);
+    Headroom second(Headroom::Use::in_turn);
     second.set(150);
     CHECK_FALSE(memory.is_headroom_short());
     second.set(400);

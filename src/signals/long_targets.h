@@ -63,6 +63,8 @@ class TargetAllowance {
     if (current_ != nullptr) current_->taken_ += bytes;
   }
 
+  uint64_t taken_bytes() const { return taken_; }
+
   static std::unexpected<Error> refusal() {
     return fail(fmt::format("the targets take more than {} MiB", bytes_max() >> 20));
   }

@@ -54,9 +54,12 @@ otelcol.exporter.prometheus_endpoint "e" { endpoint = "127.0.0.1:%d" }
 
 class Page(Server):
     def __init__(self, body, content_type):
+        self.body = body
+        page = self
+
         class Handler(Quiet):
             def do_GET(self):
-                self.answer(200, body.encode(), content_type)
+                self.answer(200, page.body.encode(), content_type)
 
         super().__init__(Handler)
 
@@ -82,6 +85,36 @@ class StandingMemory(Story):
                                    'targets = discovery.http.d.targets\nforward_to = []\nscrape_interval = "24h"\n}\n')
                 eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") > 0, 60, "targets to wait")
                 self.check_peak(alloy)
+
+    def test_targets_that_fill_the_memory_can_still_be_replaced(self):
+        answer = self.enter(Page("", "text/plain"))
+
+        def listed(generation):
+            return json.dumps([{"targets": [answer.address], "labels": {"name": f"{generation}{i}", "note": "x" * 150}} for i in range(45_000)])
+        discovery = self.enter(Page(listed("first"), "application/json"))
+        alloy = self.start(f'discovery.http "d" {{\nurl = "http://{discovery.address}"\nrefresh_interval = "3s"\n}}\n'
+                           'prometheus.scrape "s" {\ntargets = discovery.http.d.targets\nforward_to = []\nscrape_interval = "24h"\n}\n'
+                           'discovery.relabel "one" {\ntargets = discovery.http.d.targets\n'
+                           'rule {\naction = "keep"\nsource_labels = ["name"]\nregex = "[a-z]+0"\n}\n}\n')
+        eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") > 0, 60, "targets to wait")
+        discovery.body = listed("second")
+        eventually(lambda: "second0" in json.dumps(alloy.component("discovery.relabel.one")["exports"]), 60, "the second list")
+        self.check_peak(alloy)
+
+    def test_items_of_a_foreach_that_do_not_fit_wait_and_run_when_others_are_gone(self):
+        count = self.folder / "first"
+        count.write_text("0")
+        alloy = self.start(f'local.file "first" {{ filename = "{count}" }}\n'
+                           'foreach "f" {\ncollection = [for i in range(20000) : i if i >= encoding.from_json(local.file.first.content)]\nvar = "i"\n'
+                           'template {\nloki.process "p" {\nforward_to = []\nstage.regex { expression = "(?P<a>x+)" }\n}\n}\n}\n')
+
+        def health():
+            return alloy.component("foreach.f")["health"]
+        eventually(lambda: "items wait, because memory is short" in health()["message"], 60, "items to wait")
+        count.write_text("19900")
+        eventually(lambda: health()["state"] == "healthy", 60, "the last items")
+        self.assertEqual(len(alloy.component("foreach.f")["createdModuleIDs"]), 100)
+        self.check_peak(alloy)
 
     def test_the_readers_of_a_computed_list_share_its_targets(self):
         file = self.folder / "targets.json"

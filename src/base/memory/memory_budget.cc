@@ -98,19 +98,4 @@ void MemoryBudget::give_back() { tight_->call_all(); }
 
 void MemoryBudget::tidy() { rest_->call_all(); }
 
-void Headroom::set(uint64_t bytes) {
-  const uint64_t former = std::exchange(bytes_, bytes);
-  if (memory_ == nullptr || bytes == former) return;
-  if (use_ == Use::side_by_side) {
-    memory_->headroom_bytes_ += bytes - former;
-    return;
-  }
-  const MutexLock lock(memory_->headroom_mutex_);
-  std::multiset<uint64_t>& all = memory_->headrooms_in_turn_;
-  const uint64_t largest = *all.rbegin();
-  if (former != 0) all.erase(all.find(former));
-  if (bytes != 0) all.insert(bytes);
-  memory_->headroom_bytes_ += *all.rbegin() - largest;
-}
-
 }  // namespace alloy

@@ -11,11 +11,11 @@
 #include <functional>
 #include <list>
 #include <memory>
-#include <set>
 #include <string_view>
 #include <utility>
 
 #include "base/clock.h"
+#include "base/memory/headroom.h"
 #include "base/mutex.h"
 
 namespace alloy {
@@ -49,7 +49,7 @@ class MemoryBudget {
   void release(uint64_t bytes) { reserved_bytes_ -= bytes; }
   // Tells whether more series would take the memory that some Headroom stands for.
   bool is_headroom_short() {
-    const bool is_short = room() < headroom_bytes_.load(std::memory_order_relaxed);
+    const bool is_short = room() < Headroom::total_bytes();
     if (is_short) has_refused_ = true;
     return is_short;
   }
@@ -68,7 +68,6 @@ class MemoryBudget {
   void tidy();
 
  private:
-  friend class Headroom;
   using Callbacks = std::list<std::function<void()>>;
   struct Registry : std::enable_shared_from_this<Registry> {
     std::shared_ptr<void> add(std::function<void()> callback);
@@ -86,35 +85,10 @@ class MemoryBudget {
   std::atomic<int64_t> due_ns_ = INT64_MIN;
   std::atomic<uint64_t> used_bytes_ = 0;
   std::atomic<uint64_t> reserved_bytes_ = 0;
-  std::atomic<uint64_t> headroom_bytes_ = 0;
-  Mutex headroom_mutex_;
-  std::multiset<uint64_t> headrooms_in_turn_ GUARDED_BY(headroom_mutex_){0};
   std::atomic<bool> has_refused_ = false;
   std::atomic<MemoryLevel> level_ = MemoryLevel::plenty;
   std::shared_ptr<Registry> tight_ = std::make_shared<Registry>();
   std::shared_ptr<Registry> rest_ = std::make_shared<Registry>();
-};
-
-// The memory that a component needs from time to time beside its state, as for saving that. New
-// scrape targets would fill it in between, and keep it. Requests may use it, since they end.
-class Headroom {
- public:
-  // Components that need their headroom only for a moment take turns, so the budget keeps just the
-  // largest of theirs free. It adds up all others.
-  enum class Use : uint8_t { side_by_side, in_turn };
-  // The budget is null without a limit.
-  explicit Headroom(MemoryBudget* memory, Use use = Use::side_by_side)
-      : memory_(memory), use_(use) {}
-  ~Headroom() { set(0); }
-  Headroom(const Headroom&) = delete;
-  Headroom& operator=(const Headroom&) = delete;
-
-  void set(uint64_t bytes);
-
- private:
-  MemoryBudget* const memory_;
-  const Use use_;
-  uint64_t bytes_ = 0;
 };
 
 }  // namespace alloy

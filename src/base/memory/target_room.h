@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "base/clock.h"
+#include "base/memory/headroom.h"
 #include "base/memory/memory_limit.h"
 
 namespace alloy {
@@ -26,6 +27,10 @@ class TargetRoom {
     keep_places(present);
     free_ = free_beside(present);
     waiting_ = 0;
+  }
+  // Shortens the pass if its targets have taken more memory than was expected.
+  void look_again(size_t present) {
+    if (free_ > 0) free_ = std::min(free_, free_beside(present));
   }
   // Tells whether one more target may be added in this pass.
   [[nodiscard]] bool admit() {
@@ -66,12 +71,13 @@ class TargetRoom {
     const uint64_t limit = program_memory_limit();
     if (limit == 0) return SIZE_MAX;
     const size_t granted = std::max<size_t>(most_, limit / 32 / target_bytes_);
-    const uint64_t bytes_max = limit / 100 * 85;
+    const uint64_t bytes_max =
+        std::min(limit / 100 * 85, limit - std::min(limit, Headroom::total_bytes()));
     const uint64_t free_bytes = bytes_max - std::min(bytes_max, resident_bytes());
     return std::max<size_t>(granted - std::min(granted, present), free_bytes / 2 / target_bytes_);
   }
 
-  const size_t target_bytes_;
+  size_t target_bytes_;
   size_t most_ = 0;  // The largest number of targets that it has had.
   size_t free_ = 0;
   size_t waiting_ = 0;

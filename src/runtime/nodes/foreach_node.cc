@@ -119,6 +119,12 @@ bool has_other_item(const Module& child, std::string_view var, const Value& item
   return running != nullptr && !is_same(running->content.variables->resolve({&var, 1}).value, item);
 }
 
+// Estimates the memory of a running child.
+size_t bytes_of_child(const syntax::BlockStatement& block) {
+  constexpr size_t statement_bytes = 16 << 10;
+  return (1 + block.body.size()) * statement_bytes;
+}
+
 }  // namespace
 
 const Schema& foreach_block_schema() { return schema_of<ForeachArguments>; }
@@ -192,6 +198,17 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   const std::vector<std::string> names =
       name_children(*arguments, environment_.options.storage_path + "/" + module_id_, logger_);
   std::vector<std::shared_ptr<Module>> added;
+  const auto staying = static_cast<size_t>(
+      std::ranges::count_if(names, [&](const auto& name) { return previous.contains(name); }));
+  TargetRoom room(bytes_of_child(*block));
+  room.keep_places(previous.size());
+  room.begin(staying);
+  const auto may_add = [&] {
+    // A trial has all children, because a plan would show those that it lacks as removed.
+    if (environment_.preparation != nullptr) return true;
+    room.look_again(staying + added.size());
+    return room.admit();
+  };
   bool is_full = false;
   for (size_t i = 0; i < names.size(); ++i) {
     const Value& item = arguments->collection[i];
@@ -202,7 +219,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
       continue;
     }
     const auto found = previous.find(name);
-    if (found == previous.end() && is_full) continue;
+    if (found == previous.end() && (is_full || !may_add())) continue;
     auto module = found != previous.end()
                       ? found->second
                       : Module::create(environment_, {.id = join_path(module_id_, name),
@@ -220,8 +237,27 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
     if (!loaded && outcome)
       outcome = std::unexpected(failure_of(std::move(loaded).error(), "loading foreach children"));
   }
+  keep_room(room);
   co_return co_await replace_children(std::move(next), std::move(added), std::move(arguments),
                                       std::move(outcome));
+}
+
+void ForeachNode::keep_room(const TargetRoom& room) {
+  const MutexLock lock(mutex_);
+  const bool have_waited = std::exchange(room_, room).waiting() > 0;
+  if (room.waiting() == 0) {
+    if (have_waited) health_.forget_report();
+    return;
+  }
+  std::string problem = fmt::format("{} items wait, because memory is short", room.waiting());
+  if (!have_waited) logger_.warn(problem);
+  health_.report(HealthState::unhealthy, std::move(problem), environment_.options.clock.wall());
+  items_wait_.notify();
+}
+
+bool ForeachNode::lacks_room() const {
+  const MutexLock lock(mutex_);
+  return room_.waiting() > 0 && !room_.is_worth_a_pass(children_.size());
 }
 
 Task<Outcome> ForeachNode::replace_children(Modules next,
@@ -230,6 +266,7 @@ Task<Outcome> ForeachNode::replace_children(Modules next,
                                             Outcome outcome) {
   std::vector<std::shared_ptr<Module>> removed;
   bool is_running = false;
+  bool is_complete = false;
   {
     MutexLock lock(mutex_);
     for (const auto& [name, module] : children_)
@@ -237,11 +274,12 @@ Task<Outcome> ForeachNode::replace_children(Modules next,
     children_ = std::move(next);
     arguments_ = std::move(arguments);
     is_running = is_running_ && !is_stopping_;
+    is_complete = room_.waiting() == 0;
   }
   co_await stop_all(&environment_.options.executor, std::move(removed));
   if (is_running) {
     for (const auto& module : added) co_await module->start();
-    if (outcome)
+    if (outcome && is_complete)
       health_.report(HealthState::healthy, "foreach children updated successfully",
                      environment_.options.clock.wall());
   }
@@ -263,8 +301,13 @@ Task<> ForeachNode::run(StopToken stop) {
   }
   for (const auto& module : children) co_await module->start();
   children.clear();  // A child that is removed later must give up its files and folders.
-  Event never;
-  while (co_await never.wait(stop) != Wake::stopped) continue;
+  while (co_await items_wait_.wait(stop) != Wake::stopped) {
+    Wake wake = Wake::elapsed;
+    do {
+      wake = co_await environment_.options.clock.sleep(TargetRoom::pass_pause, stop);
+    } while (wake == Wake::elapsed && lacks_room());
+    if (wake == Wake::elapsed) notify_due();
+  }
   co_await close();
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/memory/target_room.h"
 #include "base/mutex.h"
 #include "runtime/environment.h"
 #include "runtime/module.h"
@@ -52,6 +53,8 @@ class ForeachNode final : public Node {
   Task<Outcome> replace_children(Modules next, std::vector<std::shared_ptr<Module>> added,
                                  std::shared_ptr<const ForeachArguments> arguments,
                                  Outcome outcome);
+  void keep_room(const TargetRoom& room);
+  bool lacks_room() const;
   static Task<> stop_all(Executor* executor, std::vector<std::shared_ptr<Module>> modules);
 
   Environment& environment_;
@@ -59,10 +62,12 @@ class ForeachNode final : public Node {
   Logger logger_;
   NodeHealth health_;
   std::vector<Value> outer_values_;  // Only evaluations use this member.
+  Event items_wait_;
 
   mutable Mutex mutex_;
   // The key is the name that distinguishes the children: "foreach_a_1".
   Modules children_ GUARDED_BY(mutex_);
+  TargetRoom room_ GUARDED_BY(mutex_){1};  // As the last evaluation has left it.
   bool is_running_ GUARDED_BY(mutex_) = false;
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   std::shared_ptr<const ForeachArguments> arguments_ GUARDED_BY(mutex_);

@@ -20,6 +20,10 @@ void Node::notify_changed() {
   if (const auto owner = owner_.lock()) owner->node_changed(*this);
 }
 
+void Node::notify_due() {
+  if (const auto owner = owner_.lock()) owner->node_due(*this);
+}
+
 Health Node::health() const {
   const auto last = failure.get();
   return last != nullptr ? last->health : Health();

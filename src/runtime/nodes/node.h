@@ -39,6 +39,8 @@ class NodeOwner {
   virtual ~NodeOwner() = default;
   // Called when the node's value, or the components that can be declared with it, have changed.
   virtual void node_changed(Node& node) = 0;
+  // Called when the node can do more than in its last evaluation, although no value has changed.
+  virtual void node_due(Node& node) = 0;
 };
 
 // The singleton settings that a block passes down to the blocks inside it.
@@ -203,6 +205,8 @@ class Node : public std::enable_shared_from_this<Node> {
  protected:
   // Tells the module that value() or the declares behind it have changed.
   void notify_changed();
+  // Asks the module to evaluate the node again.
+  void notify_due();
 
  private:
   const Kind kind_;

@@ -40,10 +40,17 @@ Task<> RefreshDiscoverer::run(TargetSink& sink, StopToken stop) {
 
 Task<Result<std::vector<TargetGroup>>> RefreshDiscoverer::refresh_within_allowance(StopToken stop) {
   namespace asio = boost::asio;
-  const AnyExecutor counting = ScopedExecutor<TargetAllowance>{co_await asio::this_coro::executor,
-                                                               std::make_shared<TargetAllowance>()};
+  const auto allowance = std::make_shared<TargetAllowance>();
+  const AnyExecutor counting =
+      ScopedExecutor<TargetAllowance>{co_await asio::this_coro::executor, allowance};
   try {
-    co_return co_await asio::co_spawn(counting, refresh(std::move(stop)), asio::use_awaitable);
+    auto groups = co_await asio::co_spawn(counting, refresh(std::move(stop)), asio::use_awaitable);
+    // The next refresh needs its answer, the parsed form and a second list. If the targets and
+    // their series took that memory, they could never be replaced.
+    constexpr uint64_t copies = 3;
+    if (groups)
+      headroom_.set(bytes_of_share({.parts = 3, .bytes_max = copies * allowance->taken_bytes()}));
+    co_return groups;
   } catch (const TargetAllowance::Exceeded&) {
     co_return TargetAllowance::refusal();
   }

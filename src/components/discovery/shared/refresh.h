@@ -2,6 +2,7 @@
 // attempt that fails is counted and logged, and leaves the targets as they were.
 #pragma once
 
+#include "base/memory/headroom.h"
 #include "components/discovery/shared/discovery.h"
 
 namespace alloy::discovery {
@@ -31,6 +32,7 @@ class RefreshDiscoverer : public Discoverer {
   Counter& failures_;
   Summary& durations_;
   Histogram& duration_histogram_;
+  Headroom headroom_{Headroom::Use::in_turn};
 };
 
 // For validate(): an interval that could not be kept is refused.

@@ -300,7 +300,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   Clock& clock_;
   MemoryBudget* const memory_;    // Null if there is no limit.
   Neighbours* const neighbours_;  // It may be null.
-  Headroom headroom_ GUARDED_BY(mutex_){memory_};
+  Headroom headroom_ GUARDED_BY(mutex_);
   const LiveMetrics live_;
   Counter& absorbed_;
   Counter& duplicates_;

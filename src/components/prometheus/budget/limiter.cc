@@ -86,7 +86,7 @@ Limiter::Limiter(const Options& options)
                                        flow::left_out(flow::metrics, "over_budget"))),
       store_(options.services.get<SeriesStore>()),
       ledger_(store_),
-      headroom_(options.services.find<MemoryBudget>(), Headroom::Use::in_turn) {}
+      headroom_(Headroom::Use::in_turn) {}
 
 void Limiter::configure(const Arguments& arguments) {
   set_next(arguments.forward_to);
