@@ -1,7 +1,7 @@
 #include "base/memory/memory_turn.h"
 
 #include <chrono>
-#include <optional>
+#include <vector>
 
 #include "base/mutex.h"
 #include "base/system/thread_time.h"
@@ -10,7 +10,7 @@ namespace alloy {
 namespace {
 
 // A thread that has a turn may need a lock that a waiting one holds. So the first in line goes on
-// if nothing has changed for this long, unless the last thread that got a turn is still computing.
+// if nothing has changed for this long, unless a thread that has a turn is still computing.
 constexpr std::chrono::seconds turn_timeout{2};
 constexpr Duration computing_min = std::chrono::milliseconds(100);
 
@@ -20,10 +20,12 @@ struct TurnState {
   uint64_t bytes GUARDED_BY(mutex) = 0;  // Threads that wait don't count.
   uint64_t next_number GUARDED_BY(mutex) = 0;
   uint64_t first_in_line GUARDED_BY(mutex) = 0;
-  std::optional<clockid_t> last_holder GUARDED_BY(mutex);
+  std::vector<clockid_t> threads GUARDED_BY(mutex);  // They have a turn or wait for one.
 
-  Duration time_of_last_holder() const REQUIRES(mutex) {
-    return last_holder ? cpu_time_of_thread(*last_holder) : Duration::zero();
+  Duration time_of_threads() const REQUIRES(mutex) {
+    Duration sum{};
+    for (const clockid_t thread : threads) sum += cpu_time_of_thread(thread);
+    return sum;
   }
 };
 
@@ -40,6 +42,7 @@ constinit thread_local uint64_t bytes_of_thread = 0;
 MemoryTurn::MemoryTurn(Need need) : bytes_(need.bytes) {
   TurnState& turns = turn_state();
   const MutexLock lock(turns.mutex);
+  if (bytes_of_thread == 0) turns.threads.push_back(cpu_clock_of_thread());
   // Two threads that both ask for a further turn would otherwise wait for each other.
   turns.bytes -= bytes_of_thread;
   if (bytes_of_thread > 0) turns.changed.notify_all();
@@ -50,11 +53,10 @@ MemoryTurn::MemoryTurn(Need need) : bytes_(need.bytes) {
          (!is_stuck && turns.bytes > 0 && turns.bytes + bytes_of_thread > need.room_bytes)) {
     const bool was_first = number == turns.first_in_line;
     const auto deadline = std::chrono::steady_clock::now() + turn_timeout;
-    const Duration computed = turns.time_of_last_holder();
+    const Duration computed = turns.time_of_threads();
     is_stuck = !turns.changed.wait_until(turns.mutex, deadline) && was_first &&
-               turns.time_of_last_holder() - computed < computing_min;
+               turns.time_of_threads() - computed < computing_min;
   }
-  turns.last_holder = cpu_clock_of_thread();
   ++turns.first_in_line;
   turns.bytes += bytes_of_thread;
   turns.changed.notify_all();
@@ -65,7 +67,7 @@ MemoryTurn::~MemoryTurn() {
   const MutexLock lock(turns.mutex);
   bytes_of_thread -= bytes_;
   turns.bytes -= bytes_;
-  if (bytes_of_thread == 0 && turns.last_holder == cpu_clock_of_thread()) turns.last_holder.reset();
+  if (bytes_of_thread == 0) std::erase(turns.threads, cpu_clock_of_thread());
   turns.changed.notify_all();
 }
 

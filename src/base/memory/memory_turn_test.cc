@@ -32,12 +32,14 @@ TEST_CASE("a MemoryTurn that doesn't fit beside another one waits for its end") 
 }
 
 TEST_CASE("the wait for a MemoryTurn doesn't time out while its holder computes") {
-  std::optional<MemoryTurn> first(std::in_place, MemoryTurn::exclusive);
+  constexpr MemoryTurn::Need small = {.bytes = 1, .room_bytes = 2};
+  std::optional<MemoryTurn> first(std::in_place, small);
   std::atomic<bool> has_ended = false;
   std::atomic<bool> has_overtaken = false;
   const Duration before = cpu_time_of_thread();
   const auto start = std::chrono::steady_clock::now();
   std::jthread other([&] {
+    const MemoryTurn beside(small);
     const MemoryTurn second(MemoryTurn::exclusive);
     has_overtaken = !has_ended;
   });

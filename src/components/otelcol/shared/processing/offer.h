@@ -23,7 +23,7 @@ class Offer {
   // in the scratch memory. So the work on a batch may take more than its result.
   static constexpr size_t working_growth_max = 32;
 
-  // Returns the scratch memory that a visit of a whole batch may take. Its ceiling is twice that.
+  // Returns the scratch memory that a visit of a whole batch may take.
   static size_t working_bytes_max(size_t batch_bytes);
 
   struct Terms {
