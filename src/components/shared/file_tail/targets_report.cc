@@ -48,6 +48,7 @@ std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(
 // Returns how many of the waiting logs have gone with text that no reader will find.
 size_t TailedTargets::follow_waiting(const Labels& wanted, const HangingMounts& hanging) {
   size_t gone = 0;
+  std::vector<std::string> missing;
   for (auto& [path, log] : waiting_) {
     if (hanging.concern(path)) continue;
     const auto now = inspect(path);
@@ -60,9 +61,12 @@ size_t TailedTargets::follow_waiting(const Labels& wanted, const HangingMounts& 
       if (!log.has_marks && !log.needs_mark) ++gone;  // A mark leads to the rotated file.
       log.file = *now;
       log.file.size = 0;
+    } else if (is_other && !log.has_marks && !log.needs_mark) {
+      missing.push_back(path);
     }
   }
-  return gone;
+  for (const std::string& path : missing) waiting_.erase(path);
+  return gone + missing.size();
 }
 
 // A log that waits to begin at its end is marked like a quiet one, so its reader finds what has
