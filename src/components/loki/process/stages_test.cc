@@ -70,13 +70,16 @@ TEST_CASE("stage.replace fills empty lines, too") {
                 {std::string_view(), "x"}) == Lines{R"({job="t"} > )", R"({job="t"} > x)"});
 }
 
-TEST_CASE("the replacements in one line share their limit of steps") {
+TEST_CASE("the replacements in one line share their limit of steps, beyond which it is dropped") {
   const std::string stage = R"--(stage.replace {
     expression = "(a)"
     replace    = "{{ range until 100000 }}{{ end }}b"
   })--";
-  const std::string many(50, 'a');
-  CHECK(through(stage, {"a", many}) == Lines{R"({job="t"} b)", R"({job="t"} )" + many});
+  ProcessFixture process;
+  REQUIRE(process.configure(stage));
+  REQUIRE(process.send({"a", std::string(50, 'a'), "next a"}));
+  CHECK((process.sink->take() == Lines{R"({job="t"} b)", R"({job="t"} next b)"}));
+  CHECK(process.harness.metric("alloy_loki_process_too_costly_lines_total") == 1);
 }
 
 TEST_CASE("stage.metrics keeps one metric of each name, and counters never fall") {

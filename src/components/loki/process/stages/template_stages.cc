@@ -163,6 +163,8 @@ class ReplaceStage final : public Stage {
         const Result<> executed = replacement_.execute(data, made, allowance_, &steps);
         is_fine = executed.has_value();
         if (!is_fine) log_template_failure(logger_, executed.error());
+        // A sender mustn't get a secret past the mask by making its line costly.
+        if (!is_fine && executed.error().kind() == ErrorKind::full) run.budget.spend_line();
         // Groups inside of groups that were replaced stay out.
         if (copied <= group.data()) {
           result.append(copied, group.data());
