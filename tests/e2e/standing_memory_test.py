@@ -86,17 +86,20 @@ class StandingMemory(Story):
                 eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") > 0, 60, "targets to wait")
                 self.check_peak(alloy)
 
-    def test_targets_that_fill_the_memory_can_still_be_replaced(self):
-        answer = self.enter(Page("", "text/plain"))
+    def test_targets_whose_series_fill_the_memory_can_still_be_replaced(self):
+        answer = self.enter(Page("".join(f'm{{n="{i}"}} 1\n' for i in range(5_000)), "text/plain; version=0.0.4"))
 
         def listed(generation):
-            return json.dumps([{"targets": [answer.address], "labels": {"name": f"{generation}{i}", "note": "x" * 150}} for i in range(45_000)])
+            return json.dumps([{"targets": [answer.address], "labels": {"name": f"{generation}{i}", "__meta_note": "x" * 300}} for i in range(25_000)])
+
+        def keeping(label, names):
+            return (f'discovery.relabel "{label}" {{\ntargets = discovery.http.d.targets\n'
+                    f'rule {{\naction = "keep"\nsource_labels = ["name"]\nregex = "{names}"\n}}\n}}\n')
         discovery = self.enter(Page(listed("first"), "application/json"))
-        alloy = self.start(f'discovery.http "d" {{\nurl = "http://{discovery.address}"\nrefresh_interval = "3s"\n}}\n'
-                           'prometheus.scrape "s" {\ntargets = discovery.http.d.targets\nforward_to = []\nscrape_interval = "24h"\n}\n'
-                           'discovery.relabel "one" {\ntargets = discovery.http.d.targets\n'
-                           'rule {\naction = "keep"\nsource_labels = ["name"]\nregex = "[a-z]+0"\n}\n}\n')
-        eventually(lambda: alloy.metric_sum("alloy_scrapes_shed_total") > 0, 60, "targets to wait")
+        alloy = self.start(f'discovery.http "d" {{\nurl = "http://{discovery.address}"\nrefresh_interval = "8s"\n}}\n'
+                           'prometheus.scrape "s" {\ntargets = discovery.relabel.some.output\nforward_to = []\nscrape_interval = "3s"\nscrape_timeout = "3s"\n}\n'
+                           + keeping("some", "[a-z]+[0-9]{1,3}") + keeping("one", "[a-z]+0"))
+        eventually(lambda: alloy.metrics().get('alloy_scrapes_shed_total{component_id="prometheus.scrape.s",component_path="/",reason="memory"}'), 60, "targets to wait")
         discovery.body = listed("second")
         eventually(lambda: "second0" in json.dumps(alloy.component("discovery.relabel.one")["exports"]), 60, "the second list")
         self.check_peak(alloy)
