@@ -93,7 +93,7 @@ TEST_CASE("secrets stay secret through conditions, loops and functions") {
   for (const char* text :
        {"length(s)", "sort([s])", "min(s)", "contains(s, \"h\")", "to_number(s)", "to_bool(s)",
         "regex.match(s, \"h\")", "regex.find_all(s, \".\")", "regex.match(\"a\", s)",
-        "{for x in [s] : x => 1}", "lookup({}, s, 1)"}) {
+        "{for x in [s] : x => 1}", "lookup({}, s, 1)", "{a = 1}[s]"}) {
     CAPTURE(text);
     const std::string error = evaluate_text(text, scope).error;
     CHECK(!error.empty());

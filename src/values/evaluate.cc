@@ -210,9 +210,12 @@ Evaluated<Value> Evaluator::operator()(const syntax::AccessExpression& node) {
 
 Evaluated<Value> Evaluator::index_object(const Object& object, const Value& index,
                                          const Expression& node) {
-  if (!index.is_string()) return fail_at(node, ValueError::wrong_type(index, ValueType::string));
+  // The content of a file is a capsule even if it isn't secret.
+  const SecretText* const content = index.secret();
+  if (!index.is_string() && (content == nullptr || content->is_secret()))
+    return fail_at(node, ValueError::wrong_type(index, ValueType::string));
   take_reading(budget_, index);
-  const Value* found = object.find(index.as_string());
+  const Value* found = object.find(content != nullptr ? content->text() : index.as_string());
   return found == nullptr ? Value() : *found;
 }
 
