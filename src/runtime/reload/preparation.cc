@@ -256,16 +256,21 @@ void Preparation::note_added_and_removed(const RunningNodes& copies) {
 
 std::set<std::string> Preparation::with_used_values(std::set<std::string> ids,
                                                     const RunningNodes& copies) const {
-  std::vector<std::string> open(ids.begin(), ids.end());
+  std::vector<RunningNode> open;
+  for (const std::string& id : ids)
+    if (const auto copy = copies.find(id); copy != copies.end()) open.push_back(copy->second);
   while (!open.empty()) {
-    const auto user = copies.find(open.back());
+    const RunningNode user = std::move(open.back());
     open.pop_back();
-    if (user == copies.end()) continue;
-    for (const NodePointer& used : user->second.member.binding->references) {
-      // A receiver stays the same when its component changes.
-      if (may_take_telemetry(*used) && used->modules().empty()) continue;
-      const std::string id = join_path(user->second.module->id(), used->id());
-      if (ids.insert(id).second) open.push_back(id);
+    const StructurePointer structure = user.module->structure();
+    for (const NodePointer& used : user.member.binding->references) {
+      const std::string id = join_path(user.module->id(), used->id());
+      // A receiver stays the same when its component changes, unless that is switched off.
+      const bool is_lost = used->is_switched_off() && !switched_off.contains(id);
+      if (may_take_telemetry(*used) && used->modules().empty() && !is_lost) continue;
+      const uint32_t* const index = structure->find(*used);
+      if (ids.insert(id).second && index != nullptr)
+        open.push_back({user.module, structure->members[*index]});
       for (const auto& [inner, offer] : texts)
         if (inner.starts_with(id + "/")) ids.insert(inner);
     }
