@@ -36,6 +36,8 @@ class ConfiguredService {
   virtual const Schema* arguments() const = 0;
   // Fails if configure() would, as far as that is known without changing anything.
   virtual Result<> check(const void*) const { return {}; }
+  // Says what check() can't tell about these arguments, if anything.
+  virtual std::string_view doubt_about(const void*) const { return {}; }
   // Returns the numbers of the ports that are free once configure() has had these arguments.
   virtual std::set<std::string> ports_freed_by(const void*) const { return {}; }
   // Applies new arguments, which differ from the last ones. Without a block it gets the defaults

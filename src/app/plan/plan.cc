@@ -145,7 +145,8 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
   for (const auto& [other, component] : running) {
     const auto effect = effects.find(other);
     if (other == id || effect == effects.end()) continue;
-    const auto& [action, type, arguments, keys] = effect->second;
+    const Action action = effect->second.action;
+    const std::set<std::string>& keys = effect->second.reader_keys;
     if (action != Action::remove && (action != Action::change || keys.empty())) continue;
     std::erase_if(own, [&](const outgoing::NextOutput& next) {
       return outgoing::is_served_by(next.key, keys_of(component)) &&
@@ -253,6 +254,9 @@ Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes&
     } else if (effect.action == Action::unknown && written != nullptr) {
       changes[id] = {written->action, id, written->arguments, written->reason};
     }
+    if (!effect.doubt.empty())
+      changes.try_emplace(id, Change{.action = "change", .id = id}).first->second.reason =
+          effect.doubt;
   }
   return changes;
 }

@@ -61,11 +61,14 @@ Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWrite
     // A zero byte would cut the proof's name off, and so let the server name any file.
     if (folder.starts_with('/') && !folder.contains('\0')) proof.emplace(folder, body);
   }
+  // A prepared reload waits for servers as long as the real one would.
+  const Duration timeout = proof ? std::chrono::minutes(15) : net::Request().timeout;
   return fetch_object(*executor, *client,
                       {.method = "POST",
                        .url = url + std::string(path),
                        .headers = {{"Content-Type", "application/json"}},
-                       .body = body},
+                       .body = body,
+                       .timeout = timeout},
                       proof ? &*proof : nullptr);
 }
 

@@ -161,6 +161,12 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
   co_return Result<>();
 }
 
+// A trial would register the collector with the server.
+std::string_view Service::doubt_about(const void* arguments) const {
+  if (static_cast<const Arguments*>(arguments)->url.empty()) return {};
+  return "not tried; the reload may fail if its server can't be asked";
+}
+
 std::set<std::string> Service::ports_freed_by(const void* arguments) const {
   if (!static_cast<const Arguments*>(arguments)->url.empty()) return {};
   return options_.controller.ports();

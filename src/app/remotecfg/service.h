@@ -61,6 +61,7 @@ class Service final : public runtime::ConfiguredService {
   // Registers with the server. Fails if that fails, unless a configuration is kept on disk. Without
   // a server, it waits for the end of the listeners, whose ports the same load may need.
   Task<Result<>> configure(std::shared_ptr<const void> arguments) override;
+  std::string_view doubt_about(const void* arguments) const override;
 
   // Polls the server until it is asked to stop, and then unregisters.
   Task<> run(StopToken stop);

@@ -145,6 +145,7 @@ Task<Outcome> ServiceNode::evaluate(BlockContext context) {
     preparation_->note_changed_guard(*schema, former.get(), decoded->get());
     if (const auto checked = stays ? Result<>() : service_.check(decoded->get()); !checked)
       co_return failure_of_service(checked.error());
+    if (!stays) preparation_->effects[id()].doubt = service_.doubt_about(decoded->get());
     preparation_->service_arguments.insert_or_assign(id(), *std::move(decoded));
     co_return Outcome();
   }

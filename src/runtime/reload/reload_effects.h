@@ -26,6 +26,7 @@ struct ReloadEffect {
   std::vector<std::string> arguments = {};
   // These keys name the destinations of the queues of an added or changed component.
   std::set<std::string> reader_keys = {};
+  std::string_view doubt = {};  // This constant says why the commit may fail after all.
 };
 
 using ReloadEffects = std::map<std::string, ReloadEffect>;  // The key is the global id.
