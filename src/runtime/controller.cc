@@ -4,44 +4,20 @@
 
 #include "base/backoff.h"
 #include "base/mutex.h"
+#include "runtime/config_content.h"
 #include "runtime/config_metrics.h"
 #include "runtime/environment.h"
-#include "runtime/graph/blocks.h"
 #include "runtime/heap_room.h"
 #include "runtime/imports/module_lock.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
+#include "runtime/reload/giving_way.h"
 #include "runtime/reload/load_or_keep.h"
 #include "runtime/reload/module_offers.h"
 #include "runtime/reload/pending_changes.h"
-#include "syntax/parser.h"
 
 namespace alloy::runtime {
 namespace {
-
-// Parses all files, and reports the errors of all of them together.
-syntax::Diagnosed<ModuleContent> parse(const ConfigSource& source) {
-  ModuleContent content{.module_path = source.module_path};
-  syntax::Diagnostics diagnostics;
-  for (const auto& text : source.files) {
-    auto parsed = syntax::parse_file(text);
-    if (!parsed) {
-      diagnostics.merge(std::move(parsed).error());
-      continue;
-    }
-    if (const auto* attribute = find_stray_attribute((*parsed)->body())) {
-      diagnostics.add(stray_attribute_error(*attribute, text->name));
-      continue;
-    }
-    for (auto& statement : statements_of((*parsed)->body(), *parsed))
-      content.statements.push_back(std::move(statement));
-  }
-  if (diagnostics.has_errors()) return std::unexpected(std::move(diagnostics));
-  const auto variables = std::make_shared<ModuleVariables>();
-  variables->set("module_path", Value::string(source.module_path));
-  content.variables = variables;
-  return content;
-}
 
 std::unexpected<LoadFailure> failure(LoadFailure::Stage stage, syntax::Diagnostics diagnostics,
                                      std::vector<syntax::SourcePointer> sources) {
@@ -93,7 +69,9 @@ struct Controller::State {
   Task<> follow_lone_texts();
   Task<> follow_offers();
   Task<bool> load_offers();
-  Task<LoadResult> decide_offers(ConfigSource in_force);
+  Task<LoadResult> decide_offers(ConfigSource in_force, TextOffers known);
+  Task<std::expected<ReloadEffects, LoadFailure>> plan(ConfigSource source, StopToken stop,
+                                                       bool gives_way);
 
   Environment environment;
   std::shared_ptr<Module> root;
@@ -227,11 +205,13 @@ Task<> Controller::State::follow_offers() {
 }
 
 // Reloads the texts in force with the new module contents, and refuses those it doesn't accept.
-Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force) {
+Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force, TextOffers known) {
   const ModuleOffers offers(root);
-  LoadOrKeep::Next next{.content = *parse(in_force), .is_text_new = false};
+  LoadOrKeep::Next next{.content = *parse_content(in_force), .is_text_new = false};
   next.texts = co_await settled_texts();
+  next.gives_way_beyond = known;
   LoadResult loaded = co_await apply_or_keep(std::move(next));
+  if (!loaded && has_new_guard_text(root, known)) co_return loaded;  // They are tried again.
   offers.refuse_new(loaded ? "the block of its import can't be evaluated" : loaded.error().message);
   co_return loaded;
 }
@@ -251,30 +231,33 @@ Task<bool> Controller::State::load_offers() {
     co_await PendingChanges::apply(root, std::move(change));
     co_return false;
   }
+  const TextOffers known = change.texts;
   TextOffers with_modules = take_changes_of(change.texts, change.with_modules);
   bool may_text_pass =
-      co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(change.texts));
+      co_await load_or_keep.decide_texts(root, *parse_content(in_force), std::move(change.texts));
   LoadResult loaded;
   const ModuleOffers offers(root);
   // A load would also take the texts that have to wait.
   if ((offers.has_new() || offers.has_refused() || !with_modules.empty()) && !changes.has_waiting())
-    loaded = co_await decide_offers(in_force);
+    loaded = co_await decide_offers(in_force, known);
   // If several modules changed and the load failed, try each alone so that the good ones get in.
   const size_t tried_alone = !loaded && offers.count_new() > 1 ? offers.count_new() : 0;
   for (size_t i = 0; i < tried_alone && !following_stop.stop_requested(); ++i) {
     offers.renew(i);
-    (void)co_await decide_offers(in_force);
+    (void)co_await decide_offers(in_force, known);
   }
+  if (!loaded && has_new_guard_text(root, known)) co_return true;
   // A module that is refused must not keep a revoked password valid. Other texts stay with it.
   std::erase_if(with_modules, [](const auto& each) {
     const auto open = each.second.node->open_offer();
     return !open || open->exports != each.second.exports;
   });
   if (TextOffers tied = take_changes_of(with_modules, change.for_imports); !tied.empty())
-    may_text_pass |= co_await load_or_keep.decide_texts(root, *parse(in_force), std::move(tied),
-                                                        OfferedModules::not_refused);
+    may_text_pass |= co_await load_or_keep.decide_texts(
+        root, *parse_content(in_force), std::move(tied), OfferedModules::not_refused);
   if (!with_modules.empty())
-    may_text_pass |= co_await load_or_keep.decide_texts(root, *parse(in_force), with_modules);
+    may_text_pass |=
+        co_await load_or_keep.decide_texts(root, *parse_content(in_force), with_modules);
   metrics.set_successful(is_last_text_accepted && !has_refused_content());
   co_return may_text_pass ||
       (ModuleOffers(root).has_refused() && (loaded || loaded.error().may_pass));
@@ -319,7 +302,7 @@ Task<LoadResult> Controller::State::load(ConfigSource source) {
   const auto next_hash = std::make_shared<std::string>();
   TaskGroup hashing(environment.options.executor.blocking());
   hashing.spawn(calculate_hash(source, next_hash));
-  auto content = parse(source);
+  auto content = parse_content(source);
   co_await hashing.join();
   if (!content) {
     note_attempt(*next_hash, false);
@@ -365,26 +348,41 @@ Task<LoadResult> Controller::State::load(ConfigSource source) {
   co_return loaded;
 }
 
-Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
-    std::vector<syntax::SourcePointer> files, StopToken stop) {
+Task<std::expected<ReloadEffects, LoadFailure>> Controller::State::plan(ConfigSource source,
+                                                                        StopToken stop,
+                                                                        bool gives_way) {
   using Stage = LoadFailure::Stage;
-  const auto hold = co_await state_->loading.lock(AsyncLock::Mode::exclusive);
+  const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
   {
-    MutexLock lock(state_->mutex);
-    if (state_->is_shut_down || !state_->is_started)
+    MutexLock lock(mutex);
+    if (is_shut_down || !is_started)
       co_return std::unexpected(LoadFailure{.message = "no configuration is running"});
   }
-  const ConfigSource source{.files = std::move(files), .module_path = state_->module_path};
-  auto content = parse(source);
+  source.module_path = module_path;
+  auto content = parse_content(source);
   if (!content) co_return failure(Stage::parsing, std::move(content).error(), {});
-  auto locked = co_await state_->read_lock();
+  auto locked = co_await read_lock();
   if (!locked) co_return std::unexpected(LoadFailure{.message = locked.error().message()});
-  LoadOrKeep::Next next = state_->next_of(*std::move(content), *std::move(locked), source.sha256());
+  LoadOrKeep::Next next = next_of(*std::move(content), *std::move(locked), source.sha256());
   next.stop = std::move(stop);
-  next.texts = text_offers_of(state_->root);
-  auto prepared = co_await state_->load_or_keep.prepare(state_->root, std::move(next));
+  next.texts = text_offers_of(root);
+  if (gives_way) next.gives_way_beyond.emplace();
+  auto prepared = co_await load_or_keep.prepare(root, std::move(next));
   if (!prepared) co_return failure(std::move(prepared).error(), Stage::refused);
   co_return std::move((*prepared)->effects);
+}
+
+Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
+    std::vector<syntax::SourcePointer> files, StopToken stop) {
+  constexpr int attempts_max = 5;
+  const ConfigSource source{.files = std::move(files), .module_path = ""};
+  for (int attempt = 1;; ++attempt) {
+    const bool gives_way = attempt < attempts_max;
+    auto effects = co_await state_->plan(source, stop, gives_way);
+    if (effects || !gives_way || !has_new_guard_text(state_->root, {}) ||
+        co_await sleep_for(PendingChanges::retry_pause, stop) != Wake::elapsed)
+      co_return effects;
+  }
 }
 
 void Controller::refuse_loads() {

@@ -1,9 +1,12 @@
 """What a plan or a reload under `keep` only tries takes no data, and fails where the commit would."""
+import concurrent.futures
+import contextlib
 import socket
 import subprocess
 import threading
 import unittest
 
+from entrance_test import post
 from http_targets import Quiet, Server
 from log_sink import LogSink
 from peers import ALLOY, BUSY, Alloy, Certificate, Story, eventually, free_port, http
@@ -223,6 +226,77 @@ class Tried(Story):
         old.cert.unlink()
         self.assertEqual(self.alloy.reload(config(new))[0], 200)
         self.assertTrue(is_open(port))
+
+    def start_with_key(self, more=""):
+        """Returns the configuration of a server whose key is in a file, and a function that revokes that key."""
+        port, key = free_port(), self.folder / "key"
+        key.write_text("old")
+        config = (f'local.file "k" {{\nfilename = "{key}"\nis_secret = true\n}}\nloki.source.awsfirehose "a" {{\n'
+                  f'http {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\naccess_key = local.file.k.content\nforward_to = []\n}}\n{more}')
+        self.start(config)
+
+        def knock():
+            return post(port, "/awsfirehose/api/v1/push", b"{}", {"X-Amz-Firehose-Access-Key": "old"})
+
+        def revoke():
+            (self.folder / "next_key").write_text("new")
+            (self.folder / "next_key").rename(key)
+            eventually(lambda: knock() == 401)
+        eventually(lambda: knock() == 200)
+        return config, revoke
+
+    def slow_reader(self):
+        """Returns a block whose server only answers after the second of the events, and these."""
+        is_asked, may_answer = threading.Event(), threading.Event()
+
+        class Slow(Quiet):
+            def do_GET(self):
+                is_asked.set()
+                may_answer.wait(600)
+                with contextlib.suppress(OSError):
+                    self.answer(200, b"a")
+        server = self.enter(Server(Slow))
+        self.addCleanup(may_answer.set)
+        return f'remote.http "slow" {{\nurl = "http://{server.address}"\npoll_frequency = "2h"\npoll_timeout = "1h"\n}}\n', is_asked, may_answer
+
+    def test_a_key_is_revoked_while_a_plan_waits_for_a_server(self):
+        reader, is_asked, may_answer = self.slow_reader()
+        config, revoke = self.start_with_key()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            plan = pool.submit(self.plan, config + reader)
+            eventually(is_asked.is_set)
+            revoke()
+            self.assertFalse(plan.done())
+            may_answer.set()
+            self.assertIn("add remote.http.slow", plan.result()[1])
+
+    def test_a_key_is_revoked_while_a_new_module_waits_for_a_server(self):
+        reader, is_asked, may_answer = self.slow_reader()
+        module = self.folder / "module"
+        module.write_text('declare "d" {\nloki.echo "e" { }\n}\n')
+        _, revoke = self.start_with_key(f'import.file "m" {{ filename = "{module}" }}\nm.d "a" {{ }}\n')
+        (self.folder / "next").write_text(f'declare "d" {{\n{reader}}}\n')
+        (self.folder / "next").rename(module)
+        eventually(is_asked.is_set)
+        revoke()
+        may_answer.set()
+        eventually(lambda: self.alloy.component("m.d.a/remote.http.slow"))
+        self.assertEqual(self.alloy.metric_sum("alloy_config_last_load_successful"), 1)
+
+    def test_a_text_that_switches_a_used_receiver_off_is_refused(self):
+        (self.folder / "on").write_text("true")
+        self.start(f'local.file "on" {{ filename = "{self.folder}/on" }}\n'
+                   'loki.echo "e" {\nlifecycle { enabled = {"true" = true, "false" = false}[local.file.on.content] }\n}\n'
+                   'loki.process "p" { forward_to = [loki.echo.e.receiver] }\n')
+        (self.folder / "next").write_text("false")
+        (self.folder / "next").rename(self.folder / "on")
+        eventually(lambda: self.alloy.metric_sum("alloy_config_last_load_successful") == 0)
+        self.assertIn("switched off", self.alloy.component("local.file.on")["health"]["message"])
+        self.assertEqual(self.alloy.component("loki.process.p")["health"]["state"], "healthy")
+
+    def test_a_plan_says_that_it_has_not_asked_the_server_of_remotecfg(self):
+        self.start("")
+        self.assertIn("remotecfg: not tried", self.plan(f'remotecfg {{ url = "http://127.0.0.1:{free_port()}" }}\n')[1])
 
 
 class Applied(Story):

@@ -10,6 +10,7 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/config_nodes.h"
+#include "runtime/reload/giving_way.h"
 #include "runtime/reload/module_offers.h"
 #include "runtime/reload/outdated_blocks.h"
 #include "runtime/reload/text_changes.h"
@@ -267,13 +268,31 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_texts(std::shared_ptr<Module
 
 // Module content that was refused earlier is tried again, because it may work with the new change.
 // If that fails, the change is tried without that content, which must not block it.
-Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
+Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_modules(std::shared_ptr<Module> root,
+                                                            Next next) {
   Prepared prepared = co_await prepare_with_texts(root, next, refused("waiting", held_reason));
   if (prepared || next.new_lock != nullptr) co_return prepared;
   const ModuleOffers offers(root);
   if (!offers.has_refused() || !(next.is_text_new || offers.has_new())) co_return prepared;
   next.offered_modules = OfferedModules::not_refused;
   co_return co_await prepare_with_texts(root, std::move(next), std::move(prepared));
+}
+
+Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
+  if (!next.gives_way_beyond) co_return co_await prepare_with_modules(root, std::move(next));
+  StopSource trial;
+  const StopToken outer = next.stop.value_or(environment_.options.stop);
+  const std::stop_callback pass_on(outer, [&] { trial.request_stop(); });
+  next.stop = trial.get_token();
+  StopSource end;
+  TaskGroup watch(environment_.options.executor.any());
+  watch.spawn(stop_for_guard_text(root, *next.gives_way_beyond, trial, end.get_token()));
+  Prepared prepared = co_await prepare_with_modules(root, std::move(next));
+  end.request_stop();
+  co_await watch.join();
+  if (trial.stop_requested() && !outer.stop_requested())
+    co_return refused("waiting", "a text that changes a guard goes first");
+  co_return prepared;
 }
 
 Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root, Next next) {

@@ -36,6 +36,8 @@ class LoadOrKeep {
     bool is_text_new = true;
     // This token replaces the program's stop token. It is only set when no load need follow.
     std::optional<StopToken> stop = {};
+    // If this is set, the preparation fails when another text changes a guard (giving_way.h).
+    std::optional<TextOffers> gives_way_beyond = {};
     OfferedModules offered_modules = OfferedModules::all;
     TextOffers texts = {};
   };
@@ -50,6 +52,7 @@ class LoadOrKeep {
 
  private:
   Task<Prepared> prepare_once(std::shared_ptr<Module> root, Next next);
+  Task<Prepared> prepare_with_modules(std::shared_ptr<Module> root, Next next);
   Task<Prepared> prepare_with_texts(std::shared_ptr<Module> root, Next next, Prepared prepared);
   Task<std::expected<void, Refusal>> commit(std::shared_ptr<Module> root, Next next,
                                             std::unique_ptr<Preparation> preparation);
