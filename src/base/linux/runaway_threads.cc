@@ -3,15 +3,29 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <optional>
 #include <poll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <utility>
 
 #include "base/file.h"
 #include "base/text.h"
 
 namespace alloy {
 namespace {
+
+// Work without end also waits now and then, for the allocator or a page of memory.
+constexpr Duration time_between_waits_max = 200ms;
+
+std::optional<int64_t> waits_in(std::string_view status) {
+  constexpr std::string_view name = "\nvoluntary_ctxt_switches:\t";
+  const size_t line = status.find(name);
+  if (line == std::string_view::npos) return std::nullopt;
+  int64_t waits = 0;
+  std::from_chars(status.begin() + line + name.size(), status.end(), waits);
+  return waits;
+}
 
 // proc(5): utime and stime are the twelfth and thirteenth field after the name, which may contain
 // anything. A search for files takes mostly the second.
@@ -45,17 +59,21 @@ Duration RunawayThreads::longest_run() {
        !problem && thread != end; thread.increment(problem)) {
     const auto stat = read_file(thread->path() / "stat");
     const std::string status = read_file(thread->path() / "status").value_or("");
-    const size_t line = status.find("\nvoluntary_ctxt_switches:");
-    if (!stat || line == std::string::npos) continue;
-    const Run now{status.substr(line, status.find('\n', line + 1) - line), ticks_in(*stat),
-                  real_clock().steady()};
-    Run& run = runs_[thread->path()];
-    if (run.waits != now.waits) run = now;
+    const std::optional<int64_t> waits = waits_in(status);
+    if (!stat || !waits) continue;
+    const Run now{ticks_in(*stat), *waits, *waits, real_clock().steady()};
+    Run& run = runs_.try_emplace(thread->path(), now).first->second;
+    // The time in a write counts from the last check that found the thread not blocked.
+    if (std::exchange(run.last_waits, *waits) != *waits ||
+        !waits_for_reader(thread->path(), status))
+      run.unblocked_at = now.unblocked_at;
     const Duration computed =
         Duration(1s) * (now.first_tick - run.first_tick) / ::sysconf(_SC_CLK_TCK);
-    // The time in a write counts from the last check that found the thread not blocked.
-    if (!waits_for_reader(thread->path(), status)) run.since = now.since;
-    longest = std::max({longest, computed, Duration(now.since - run.since)});
+    if (computed < (*waits - run.first_waits) * time_between_waits_max) {
+      run = now;
+    } else {
+      longest = std::max({longest, computed, Duration(now.unblocked_at - run.unblocked_at)});
+    }
   }
   return longest;
 }

@@ -12,16 +12,17 @@ namespace alloy {
 
 class RunawayThreads {
  public:
-  // Returns the most CPU time that a thread has used since it last waited for anything, or since
-  // the first call. A busy machine doesn't make it longer. The time in one write that nobody reads
+  // Returns the most CPU time that a thread has used while it hardly ever waited, since the first
+  // call. A busy machine doesn't make it longer. The time in one write that nobody reads
   // counts too.
   Duration longest_run();
 
  private:
   struct Run {
-    std::string waits;
     int64_t first_tick = 0;
-    SteadyTime since;
+    int64_t first_waits = 0;
+    int64_t last_waits = 0;
+    SteadyTime unblocked_at;
   };
   std::map<std::string, Run> runs_;  // The key is the thread's folder in /proc.
 };
