@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "schema/describe.h"
 #include "schema/find_field.h"
 #include "schema/member_access.h"
 #include "text/evaluation_budget.h"
@@ -191,6 +193,8 @@ Value SourceReader::value(const YamlNode& node, const MemberType& optional_type)
   const MemberType& type = without_optional(optional_type);
   if (node.is_null()) return {};
   if (type.kind == MemberKind::any) return any_value(node, type);
+  if (type.kind == MemberKind::custom && type.name == "list(target)")
+    return value(node, member_type<std::vector<std::map<std::string, std::string>>>);
   if (type.kind == MemberKind::list && node.is_list()) return list_value(node, type);
   const bool has_members = type.kind == MemberKind::map || type.kind == MemberKind::structure;
   if (has_members && node.is_map()) return object_value(node, type);
