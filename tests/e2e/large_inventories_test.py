@@ -64,8 +64,9 @@ class LargeInventories(Story):
         api, config = self.pods(6_000, containers=8)
         kept = KEPT % ("discovery.kubernetes", "__meta_kubernetes_pod_name", "p00000|p05999")
         self.start(config + kept)
-        eventually(lambda: "p05999" in self.kept_targets(), 30, "the newest pod")
-        self.assertNotIn("p00000", self.kept_targets())
+        # The page is refused while memory is full, so a second look might get none.
+        first = eventually(lambda: "p05999" in (targets := self.kept_targets()) and targets, 30, "the newest pod")
+        self.assertNotIn("p00000", first)
         self.check("new objects get no targets, because memory is short")
         self.assertIn("memory is short", self.health("discovery.kubernetes.d"))
         # Only a new list tells that they are gone, and it has to stand beside the former one.
