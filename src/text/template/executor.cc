@@ -128,7 +128,9 @@ bool Executor::spend(size_t work) {
   return work_ <= work_max || fail("the template takes too long");
 }
 
-bool Executor::is_beyond_limits() const { return work_ > work_max || out_.size() > out_max; }
+bool Executor::is_beyond_limits() const {
+  return failure_.is_at_limit || work_ > work_max || out_.size() > out_max;
+}
 
 bool Executor::run(const std::vector<Node>& nodes, const Value& dot) {
   for (const Node& next : nodes) {

@@ -16,10 +16,16 @@ using Arguments = std::span<const Value>;
 // Thrown by a function that fails. It ends the execution.
 struct Failure {
   std::string message;
+  bool is_at_limit = false;
   // For return statements.
   bool operator()(std::string text) {
     message = std::move(text);
     return false;
+  }
+  // The same for input that is right, but larger than this program allows.
+  bool at_limit(std::string text) {
+    is_at_limit = true;
+    return (*this)(std::move(text));
   }
 };
 

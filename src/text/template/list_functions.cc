@@ -99,7 +99,7 @@ bool unique(Arguments in, Value& out, Failure& failure) {
         element.is_text() ? texts.insert(element.as_text()).second : !has_element(others, element);
     if (!is_new) continue;
     if (!element.is_text()) others.push_back(element);
-    if (others.size() > compared_max) return failure("the list is too long for uniq");
+    if (others.size() > compared_max) return failure.at_limit("the list is too long for uniq");
     elements.push_back(element);
   }
   return give(std::move(elements), out);

@@ -141,7 +141,7 @@ std::optional<List> steps(int64_t start, __int128 stop, int64_t step) {
 }
 
 bool give_list(std::optional<List> numbers, Value& out, Failure& failure) {
-  if (!numbers) return failure(too_many_numbers);
+  if (!numbers) return failure.at_limit(too_many_numbers);
   out = Value::list(*std::move(numbers), "[]int");
   return true;
 }
@@ -165,7 +165,7 @@ bool sequence(Arguments in, Value& out, Failure& failure) {
   const int64_t step = in.size() == 3 ? in[1].as_integer().value : direction;
   if (in.size() == 3 && end < start && step > 0) return true;
   const auto numbers = steps(start, __int128{end} + direction, step);
-  if (!numbers) return failure(too_many_numbers);
+  if (!numbers) return failure.at_limit(too_many_numbers);
   std::string text;
   for (const Value& number : *numbers) {
     if (!text.empty()) text += ' ';

@@ -99,7 +99,7 @@ bool repeat(Arguments in, Value& out, Failure& failure) {
   const std::string& text = text_of(in, 1);
   if (count < 0) return failure("strings: negative Repeat count");
   if (count > text_max || count * static_cast<int64_t>(text.size()) > text_max) {
-    return failure("the repeated text is too long");
+    return failure.at_limit("the repeated text is too long");
   }
   std::string repeated;
   for (int64_t i = 0; i < count; ++i) repeated += text;

@@ -157,7 +157,8 @@ bool semver(Arguments in, Value& out, Failure& failure) {
 bool semver_compare(Arguments in, Value& out, Failure& failure) {
   // Each constraint reads the whole version.
   constexpr size_t version_bytes_max = 256;
-  if (in[1].as_text().size() > version_bytes_max) return failure("the version is too long");
+  if (in[1].as_text().size() > version_bytes_max)
+    return failure.at_limit("the version is too long");
   const auto version = parse_version(in[1].as_text());
   if (!version) return failure("Invalid Semantic Version");
   bool result = false;

@@ -82,6 +82,16 @@ TEST_CASE("the replacements in one line share their limit of steps, beyond which
   CHECK(process.harness.metric("alloy_loki_process_too_costly_lines_total") == 1);
 }
 
+TEST_CASE("a match that is too long for its mask doesn't go on as it is") {
+  ProcessFixture process;
+  REQUIRE(process.configure(R"--(stage.replace {
+    expression = "key=(a+)"
+    replace    = "{{ repeat (len .Value) \"*\" }}"
+  })--"));
+  REQUIRE(process.send({"key=" + std::string(1'100'000, 'a'), "key=aa"}));
+  CHECK((process.sink->take() == Lines{R"({job="t"} key=**)"}));
+}
+
 TEST_CASE("stage.metrics keeps one metric of each name, and counters never fall") {
   ProcessFixture process;
   REQUIRE(process.configure(R"(
