@@ -11,7 +11,6 @@
 #include "runtime/imports/module_lock.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
-#include "runtime/reload/giving_way.h"
 #include "runtime/reload/load_or_keep.h"
 #include "runtime/reload/module_offers.h"
 #include "runtime/reload/pending_changes.h"
@@ -33,8 +32,11 @@ std::unexpected<LoadFailure> failure(ModuleFailure of_module, LoadFailure::Stage
   auto failed = failure(of_module.is_structure ? LoadFailure::Stage::structure : stage,
                         std::move(of_module.diagnostics), {});
   failed.error().may_pass = of_module.may_pass;
+  failed.error().has_given_way = of_module.has_given_way;
   return failed;
 }
+
+bool has_given_way(const auto& result) { return !result && result.error().has_given_way; }
 
 // The components of a usual configuration take this much heap per byte of its text.
 constexpr size_t heap_bytes_per_byte = 26;
@@ -70,8 +72,7 @@ struct Controller::State {
   Task<> follow_offers();
   Task<bool> load_offers();
   Task<LoadResult> decide_offers(ConfigSource in_force, TextOffers known);
-  Task<std::expected<ReloadEffects, LoadFailure>> plan(ConfigSource source, StopToken stop,
-                                                       bool gives_way);
+  Task<std::expected<ReloadEffects, LoadFailure>> plan(ConfigSource source, StopToken stop);
 
   Environment environment;
   std::shared_ptr<Module> root;
@@ -209,9 +210,9 @@ Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force, TextOff
   const ModuleOffers offers(root);
   LoadOrKeep::Next next{.content = *parse_content(in_force), .is_text_new = false};
   next.texts = co_await settled_texts();
-  next.gives_way_beyond = known;
+  next.gives_way_beyond = std::move(known);
   LoadResult loaded = co_await apply_or_keep(std::move(next));
-  if (!loaded && has_new_guard_text(root, known)) co_return loaded;  // They are tried again.
+  if (has_given_way(loaded)) co_return loaded;  // They are tried again.
   offers.refuse_new(loaded ? "the block of its import can't be evaluated" : loaded.error().message);
   co_return loaded;
 }
@@ -242,11 +243,12 @@ Task<bool> Controller::State::load_offers() {
     loaded = co_await decide_offers(in_force, known);
   // If several modules changed and the load failed, try each alone so that the good ones get in.
   const size_t tried_alone = !loaded && offers.count_new() > 1 ? offers.count_new() : 0;
+  bool is_cut_short = has_given_way(loaded);
   for (size_t i = 0; i < tried_alone && !following_stop.stop_requested(); ++i) {
     offers.renew(i);
-    (void)co_await decide_offers(in_force, known);
+    if (!is_cut_short) is_cut_short = has_given_way(co_await decide_offers(in_force, known));
   }
-  if (!loaded && has_new_guard_text(root, known)) co_return true;
+  if (is_cut_short) co_return true;
   // A module that is refused must not keep a revoked password valid. Other texts stay with it.
   std::erase_if(with_modules, [](const auto& each) {
     const auto open = each.second.node->open_offer();
@@ -349,8 +351,7 @@ Task<LoadResult> Controller::State::load(ConfigSource source) {
 }
 
 Task<std::expected<ReloadEffects, LoadFailure>> Controller::State::plan(ConfigSource source,
-                                                                        StopToken stop,
-                                                                        bool gives_way) {
+                                                                        StopToken stop) {
   using Stage = LoadFailure::Stage;
   const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
   {
@@ -366,7 +367,7 @@ Task<std::expected<ReloadEffects, LoadFailure>> Controller::State::plan(ConfigSo
   LoadOrKeep::Next next = next_of(*std::move(content), *std::move(locked), source.sha256());
   next.stop = std::move(stop);
   next.texts = text_offers_of(root);
-  if (gives_way) next.gives_way_beyond.emplace();
+  next.gives_way_beyond.emplace();
   auto prepared = co_await load_or_keep.prepare(root, std::move(next));
   if (!prepared) co_return failure(std::move(prepared).error(), Stage::refused);
   co_return std::move((*prepared)->effects);
@@ -374,15 +375,12 @@ Task<std::expected<ReloadEffects, LoadFailure>> Controller::State::plan(ConfigSo
 
 Task<std::expected<ReloadEffects, LoadFailure>> Controller::plan(
     std::vector<syntax::SourcePointer> files, StopToken stop) {
-  constexpr int attempts_max = 5;
   const ConfigSource source{.files = std::move(files), .module_path = ""};
-  for (int attempt = 1;; ++attempt) {
-    const bool gives_way = attempt < attempts_max;
-    auto effects = co_await state_->plan(source, stop, gives_way);
-    if (effects || !gives_way || !has_new_guard_text(state_->root, {}) ||
-        co_await sleep_for(PendingChanges::retry_pause, stop) != Wake::elapsed)
-      co_return effects;
-  }
+  auto effects = co_await state_->plan(source, stop);
+  while (has_given_way(effects) &&
+         co_await sleep_for(PendingChanges::retry_pause, stop) == Wake::elapsed)
+    effects = co_await state_->plan(source, stop);
+  co_return effects;
 }
 
 void Controller::refuse_loads() {

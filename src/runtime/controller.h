@@ -95,6 +95,7 @@ struct LoadFailure {
   syntax::Diagnostics diagnostics;             // It is empty if reading failed.
   std::vector<syntax::SourcePointer> sources;  // For rendering the diagnostics.
   bool may_pass = false;                       // Trying again without a change may help.
+  bool has_given_way = false;                  // Only the controller sees such a failure.
 };
 
 using LoadResult = std::expected<void, LoadFailure>;

@@ -62,6 +62,7 @@ struct ModuleFailure {
   bool may_pass = false;
   bool is_hopeless = false;                    // No further module should be tried in this load.
   bool needs_senders_stopped = false;          // Nothing was changed, for lack of `stop_senders`.
+  bool has_given_way = false;                  // A trial was cut short, and has to be repeated.
   std::set<std::string> suspected_texts = {};  // A trial names the offers that may be the cause.
 };
 

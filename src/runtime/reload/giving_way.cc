@@ -4,6 +4,7 @@
 #include "runtime/reload/text_changes.h"
 
 namespace alloy::runtime {
+namespace {
 
 bool has_new_guard_text(const std::shared_ptr<Module>& root, const TextOffers& known) {
   std::set<std::string> ids;
@@ -14,6 +15,8 @@ bool has_new_guard_text(const std::shared_ptr<Module>& root, const TextOffers& k
   }
   return !ids.empty() && may_change_guard(ids, nodes_of(root));
 }
+
+}  // namespace
 
 Task<> stop_for_guard_text(std::shared_ptr<Module> root, TextOffers known, StopSource trial,
                            StopToken end) {

@@ -9,10 +9,8 @@
 
 namespace alloy::runtime {
 
-// Tells whether a text that may change a guard waits for a decision, and isn't among the `known`.
-bool has_new_guard_text(const std::shared_ptr<Module>& root, const TextOffers& known);
-
-// Stops the trial if that comes true before `end` is requested.
+// Stops the trial if a text that may change a guard, and isn't among the `known`, waits for a
+// decision before `end` is requested.
 Task<> stop_for_guard_text(std::shared_ptr<Module> root, TextOffers known, StopSource trial,
                            StopToken end);
 

@@ -280,6 +280,11 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_modules(std::shared_ptr<Modu
 
 Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
   if (!next.gives_way_beyond) co_return co_await prepare_with_modules(root, std::move(next));
+  // A text that changes all the time would otherwise keep a slow trial from ever ending.
+  constexpr int interruptions_max = 4;
+  const int interruptions = std::exchange(interruptions_in_a_row_, 0);
+  if (interruptions == interruptions_max)
+    co_return co_await prepare_with_modules(root, std::move(next));
   StopSource trial;
   const StopToken outer = next.stop.value_or(environment_.options.stop);
   const std::stop_callback pass_on(outer, [&] { trial.request_stop(); });
@@ -290,9 +295,11 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Nex
   Prepared prepared = co_await prepare_with_modules(root, std::move(next));
   end.request_stop();
   co_await watch.join();
-  if (trial.stop_requested() && !outer.stop_requested())
-    co_return refused("waiting", "a text that changes a guard goes first");
-  co_return prepared;
+  if (!trial.stop_requested() || outer.stop_requested()) co_return prepared;
+  interruptions_in_a_row_ = interruptions + 1;
+  auto interrupted = refused("waiting", "a text that changes a guard goes first");
+  interrupted.error().has_given_way = true;
+  co_return interrupted;
 }
 
 Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root, Next next) {

@@ -60,6 +60,7 @@ class LoadOrKeep {
   Environment& environment_;
   // The trial copies run on this executor, which is created at the first reload.
   std::unique_ptr<Executor> executor_;
+  int interruptions_in_a_row_ = 0;
 };
 
 }  // namespace alloy::runtime
