@@ -72,15 +72,16 @@ Result<convert::otelcol::Translation> translate(const convert::otelcol::MergedSo
 
 Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSources& merged,
                                             CollectorCheck check, OwnTelemetry own) {
-  TRY(const auto translation, translate(merged, own));
+  TRY(auto made, translate(merged, own));
+  const auto translation = std::make_shared<const convert::otelcol::Translation>(std::move(made));
   CollectorConfig config{
-      .source = runtime::config_from_text("translated.alloy", translation.text()),
-      .warnings = translation.warnings(),
-      .replacements = translation.replacements(),
-      .guards = translation.guards(),
-      .log_paths = translation.log_paths(),
+      .source = runtime::config_from_text("translated.alloy", translation->text()),
+      .warnings = translation->warnings(),
+      .replacements = translation->replacements(),
+      .guards = translation->guards(),
+      .log_paths = translation->log_paths(),
       .describe = [translation](const syntax::Diagnostic& mistake) {
-        return translation.describe(mistake.range.start.line, mistake.message);
+        return translation->describe(mistake.range.start.line, mistake.message);
       }};
   // The Collector has no levels of stability to allow.
   const runtime::ValidateOptions rules = {.components = built_in_components(),
@@ -246,12 +247,12 @@ Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSo
     merged.diagnostics.add(convert::Severity::warning, doubt);
   convert::otelcol::apply_feature_gates(merged.root, sources.feature_gates, merged.diagnostics);
   TRY(convert::under_conversion_budget(0, [&] { include_scrape_config_files(merged); }));
+  merged.wal_directory = take_wal_directory(merged.root);
   return merged;
 }
 
-Result<CollectorConfig> make_collector_config(convert::otelcol::MergedSources merged,
+Result<CollectorConfig> make_collector_config(const convert::otelcol::MergedSources& merged,
                                               CollectorCheck check) {
-  const std::string wal_directory = take_wal_directory(merged.root);
   auto config = translate_and_check(merged, check, OwnTelemetry::pushed);
   if (!config) {
     // A Collector that can't report about itself as it is told should still do its work.
@@ -259,7 +260,7 @@ Result<CollectorConfig> make_collector_config(convert::otelcol::MergedSources me
     TRY(config, translate_and_check(merged, check, OwnTelemetry::left_out));
     config->warnings.push_back("the program's own telemetry isn't pushed: " + problem);
   }
-  config->wal_directory = wal_directory;
+  config->wal_directory = merged.wal_directory;
   return config;
 }
 

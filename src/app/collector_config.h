@@ -41,7 +41,7 @@ Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSo
                                                                FinishedFiles* files = nullptr);
 
 // The error has a line for each error, with its place in the YAML.
-Result<CollectorConfig> make_collector_config(convert::otelcol::MergedSources merged,
+Result<CollectorConfig> make_collector_config(const convert::otelcol::MergedSources& merged,
                                               CollectorCheck check);
 
 // Blocks. Returns the merged sources, in which references are as they were written.

@@ -5,6 +5,7 @@ import tempfile
 import unittest
 
 import postgres_server
+from collector_test import CollectorStory
 from http_targets import Quiet, Server
 from kubernetes_api import KubernetesApi
 from peers import Alloy, Process, Story, eventually, free_port, has, http
@@ -144,6 +145,16 @@ class LargeInventories(Story):
     def scrape(self, exporter):
         http(self.alloy.url(f"/api/v0/component/prometheus.exporter.{exporter}.e/metrics"), timeout=120,
              headers={"X-Prometheus-Scrape-Timeout-Seconds": "110"})
+
+
+class StaticTargets(CollectorStory):
+    def test_their_translation_keeps_few_copies(self):
+        address = self.enter(Server(Quiet)).address
+        groups = [{"targets": [address], "labels": {"host": f"host{i}.example.com", "team": f"team{i % 40}"}} for i in range(20_000)]
+        self.run_collector(json.dumps({
+            "receivers": {"prometheus": {"config": {"scrape_configs": [{"job_name": "j", "scrape_interval": "24h", "static_configs": groups}]}}},
+            "exporters": {"nop": None}, "service": {"pipelines": {"metrics": {"receivers": ["prometheus"], "exporters": ["nop"]}}}}))
+        self.assertLess(peak_bytes(self.collector.child.pid), 256 * MIB)
 
 
 if __name__ == "__main__":

@@ -130,7 +130,7 @@ Result<std::string> print_collector_config(const CollectorSources& sources,
     return fail("--mode must be redacted or unredacted");
   if (format != "yaml" && format != "json") return fail("--format must be yaml or json");
   TRY(auto merged, read_collector_sources(sources));
-  const auto config = make_collector_config(std::move(merged), CollectorCheck::trial_load);
+  const auto config = make_collector_config(merged, CollectorCheck::trial_load);
   if (!config && options.validates) return std::unexpected(config.error());
   TRY(YamlNode tree, read_collector_tree(sources));
   if (mode == "redacted") {

@@ -54,7 +54,7 @@ FlagSet collector_flags(OtelOptions& o) {
 
 Result<int> validate_collector(const OtelOptions& options, const Invocation& call) {
   TRY(auto merged, read_collector_sources(options.sources));
-  TRY(const auto config, make_collector_config(std::move(merged), CollectorCheck::trial_load));
+  TRY(const auto config, make_collector_config(merged, CollectorCheck::trial_load));
   bool fails = false;
   for (const std::string& warning : config.warnings) {
     const bool is_mistake = convert::otelcol::is_tolerated_mistake(warning);
@@ -67,7 +67,7 @@ Result<int> validate_collector(const OtelOptions& options, const Invocation& cal
 Result<CollectorConfig> make_guarded_config(convert::otelcol::MergedSources merged,
                                             const StoredGuards& guards) {
   merged.former_guards.merge(guards.names());
-  return make_collector_config(std::move(merged), CollectorCheck::text);
+  return make_collector_config(merged, CollectorCheck::text);
 }
 
 // Returns false if the storage stays. An earlier run may have left data in either folder.

@@ -201,7 +201,7 @@ bool is_collector_file(std::string_view path, const runtime::ConfigSource& sourc
 Result<runtime::ConfigSource> translate_collector_file(const std::string& path,
                                                        ReferenceMask& references, RunOptions& run) {
   TRY(auto merged, read_collector_sources({.locations = {"file:" + path}}));
-  TRY(CollectorConfig config, make_collector_config(std::move(merged), CollectorCheck::text));
+  TRY(CollectorConfig config, make_collector_config(merged, CollectorCheck::text));
   references.add(config.replacements);
   run.source = {.stability = Stability::experimental,
                 .community_components = true,

@@ -157,9 +157,12 @@ YamlNode exporter_settings(const Substitution& s, const YamlNode& header_of_tena
 }
 
 // The converter for Prometheus' own files leaves these out, as that of Grafana Alloy does.
-// Returns the job without them.
-YamlNode complete_scrape(const Substitution& s, YamlNode job, const YamlNode& global,
+// Returns the job without them, and without its targets, which may be very many.
+YamlNode complete_scrape(const Substitution& s, const YamlNode& whole_job, const YamlNode& global,
                          Component& scrape) {
+  YamlNode job{.kind = whole_job.kind, .line = whole_job.line};
+  for (const YamlMember& member : whole_job.members)
+    if (member.key != "static_configs") job.members.push_back(member);
   YamlNode node{.line = job.line};
   Settings settings(node);
   for (const char* name :

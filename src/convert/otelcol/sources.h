@@ -78,6 +78,7 @@ struct MergedSources {
   // It has the guards that a later source has erased. The caller adds those of the last load.
   KnownGuards former_guards;
   HollowLines hollow_lines;
+  std::string wal_directory;  // The program takes this setting of an exporter out of the tree.
 
   // Takes away the replacements whose value this text has, because that text is shown anyway.
   void forget_values_in(std::string_view shown);

@@ -41,7 +41,7 @@ Statement statement_on(const YamlNode& node, std::span<const std::string> path, 
 }  // namespace
 
 ConfigText::ConfigText(std::string shown, std::string_view bytes, Origin origin, YamlNode parsed)
-    : name(std::move(shown)), tree(std::move(parsed)) {
+    : name(std::move(shown)) {
   const std::string text = decode_saved_text(bytes).text;
   digest = fmt::format("{:016x}", std::hash<std::string>()(name + '\n' + text));
   std::string_view first;
@@ -55,7 +55,7 @@ ConfigText::ConfigText(std::string shown, std::string_view bytes, Origin origin,
   }
   has_open_end = origin == Origin::file ? !first.starts_with('{') && last != "..."
                                         : last.empty() || last.ends_with(':');
-  const YamlMember* const section = last_member(tree);
+  const YamlMember* const section = last_member(parsed);
   const bool ends_in_empty_section =
       last.ends_with(':') && section != nullptr && section->value.is_null();
   is_clearly_cut = has_open_end && (ends_in_empty_section || last == "-");
@@ -65,7 +65,8 @@ ConfigText::ConfigText(std::string shown, std::string_view bytes, Origin origin,
   has_open_value = has_open_end && !is_value_closed;
   if (origin == Origin::file && has_open_value && text.ends_with(last)) unended_line = last;
   constexpr size_t path_length_max = 16;
-  nest_paths(tree, path_length_max);
+  nest_paths(parsed, path_length_max);
+  tree = std::make_shared<const YamlNode>(std::move(parsed));
 }
 
 const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath& path,
@@ -73,13 +74,13 @@ const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath
   const ConfigText* cut = nullptr;
   for (const ConfigText& text : texts) {
     if (std::ranges::mismatch(text.place, path).in1 != text.place.end()) continue;
-    const Statement statement = statement_on(text.tree, std::span(path).subspan(text.place.size()),
+    const Statement statement = statement_on(*text.tree, std::span(path).subspan(text.place.size()),
                                              text.has_open_end, text);
     // A text that has clearly been cut off may go back to any section by a key with "::".
     const bool may_follow = statement == Statement::may_follow || text.is_clearly_cut;
     if (may_follow && !whole_digests.contains(text.digest)) cut = &text;
     // An empty text sets nothing.
-    if (statement == Statement::made && !text.tree.is_null()) cut = nullptr;
+    if (statement == Statement::made && !text.tree->is_null()) cut = nullptr;
   }
   return cut;
 }

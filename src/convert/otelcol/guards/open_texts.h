@@ -4,6 +4,7 @@
 // end: a text is done with a section as soon as a key outside of that section follows.
 #pragma once
 
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,8 +24,8 @@ struct ConfigText {
   ConfigText(std::string shown, std::string_view bytes, Origin origin, YamlNode parsed);
 
   std::string name;
-  YamlNode tree;
-  KeyPath place = {};  // A referenced file stands for the value at this place.
+  std::shared_ptr<const YamlNode> tree;  // Each translation has a copy of the sources.
+  KeyPath place = {};                    // A referenced file stands for the value at this place.
   size_t line = 0;     // It is the first line of a source, or that of the reference.
   std::string digest;  // It stands for the name and the content.
   bool has_open_end = false;
