@@ -22,6 +22,7 @@ class TargetRoom {
 
   // Lets others take the places of these targets when they have ended.
   void keep_places(size_t present) { most_ = std::max(most_, present); }
+  size_t places() const { return most_; }
   // Begins a pass over all wanted targets. The component already has `present` ones.
   void begin(size_t present) {
     keep_places(present);

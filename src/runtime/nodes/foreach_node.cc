@@ -185,9 +185,11 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   const ObservedLoad observed(environment_.options.services);
   Modules next;
   Modules previous;
+  TargetRoom room(bytes_of_child(*block));
   {
     MutexLock lock(mutex_);
     previous = children_;
+    room.keep_places(std::max(room_.places(), children_.size()));
   }
 
   // Between loads, these mostly change because the collection is made of them.
@@ -200,8 +202,6 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
   std::vector<std::shared_ptr<Module>> added;
   const auto staying = static_cast<size_t>(
       std::ranges::count_if(names, [&](const auto& name) { return previous.contains(name); }));
-  TargetRoom room(bytes_of_child(*block));
-  room.keep_places(previous.size());
   room.begin(staying);
   const auto may_add = [&] {
     // A trial has all children, because a plan would show those that it lacks as removed.
