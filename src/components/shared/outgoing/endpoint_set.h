@@ -91,7 +91,8 @@ class EndpointSet {
                 .flush =
                     Endpoint::takes_lines ? std::function<void()>([this] { seal_all(); }) : nullptr,
                 .count_removed = [this](const auto& counts) { owner_.count_abandoned(counts); },
-                .settle = [this](Settling step) { settle(step); }}) {
+                .settle = [this](Settling step) { settle(step); },
+                .parts_with_backends = true}) {
     input_.set_queue(queue_, [this] {
       wants_separation_ = true;
       changed_.notify();
@@ -161,6 +162,10 @@ class EndpointSet {
     seal_all();
     settle(Settling::take_over_backlogs);
     co_await queue_.end_run(drain_time_);
+    {
+      const SerialLock lock(changing_);
+      queue_.end_partings(DurableQueue::Partings::all);
+    }
     for (RunningOutbox& running : std::exchange(running_, {})) running.stop.request_stop();
     co_await tasks.join();
     // The folder may get another owner now, so nothing more is written to it.

@@ -73,6 +73,7 @@ class Sender final {
   static Task<> drain(std::shared_ptr<Sender> self, Duration time);
   // Stops the run of a sender whose endpoint is gone. Records that are in no log first get their
   // answer: a cancelled one may have arrived, and its source would give it to the next tenant too.
+  // Unless the sender is held, it also sends from its logs for as long as the endpoint takes that.
   static Task<> retire(std::shared_ptr<Sender> self, StopSource run);
   bool has_unqueued() const;
 

@@ -216,11 +216,12 @@ void DurableQueue::decide_backlogs() {
       if (!has_records) shared_.leave_undivided(key);
       for (const std::string& heir : heirs) former_keys[heir].push_back(key);
     } else if (has_records) {
-      keep_without_owner(key);
+      part_with(key);
     } else {
       for (const auto& log : logs) store_->finish(log, key);
     }
   }
+  stop_held_partings();
   split_off_.merge(store_->pass_on(former_keys, shared_));
   keep_split_off_without_owner();
 }
@@ -239,6 +240,7 @@ void DurableQueue::settle(Settling step) {
 }
 
 void DurableQueue::finish_moves() {
+  end_partings(Partings::finished);
   if (!store_ || context_.stored == nullptr || context_.stored->is_loading()) return;
   context_.stored->refused().write_waiting();
   const bool has_moves = !unmoved_keys_.empty() || orphans_seen_ != context_.stored->orphans();
@@ -347,6 +349,7 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   const std::vector<std::string> present = keys_in(outlets());
   if (context_.dry_run != nullptr) context_.dry_run->note_readers(keys_in(next));
   if (present != keys_in(next)) decide_backlogs();
+  end_partings(Partings::all);
   StoredData::Keys keys{.former = store_->reader_keys(), .next = keys_in(next)};
   std::vector<std::string>& former = keys.former;
   for (const Undecided& each : undecided_) std::erase(former, each.key);
@@ -390,11 +393,12 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   std::vector<RunningOutlet> gone = replace_outlets(outputs, keys, heirs);
   const bool is_running = is_running_;
   lock.unlock();
+  for (size_t i = 0; i < former.size(); ++i)
+    if (heirs[i].empty()) keep_for_parting(gone, former[i]);
   stop_senders(std::move(gone), led_to_components);
   keep_split_off_without_owner();
   for (size_t i = 0; i < former.size(); ++i)
-    if (heirs[i].empty() && !contains(keys_in(undecided_), former[i]))
-      keep_without_owner(former[i]);
+    if (heirs[i].empty() && !contains(keys_in(undecided_), former[i])) part_with(former[i]);
   if (is_running && !is_settled_ && !awaits_end_of_load_) take_over_from_relatives();
   return outlets();
 }
@@ -455,6 +459,7 @@ Task<> DurableQueue::end_run(Duration drain_time) {
     for (RunningOutlet& outlet : outlets_)
       if (outlet.stop) std::exchange(outlet.stop, std::nullopt)->request_stop();
   }
+  stop_held_partings();
   co_await tasks_.join();
 }
 

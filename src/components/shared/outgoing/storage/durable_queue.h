@@ -66,6 +66,9 @@ class DurableQueue {
     // Tells whether an output leads to another tenant or account than when it was set. Only outputs
     // that are components can.
     std::function<bool()> is_outdated = nullptr;
+    // A removed output gets a few seconds for its backlog. Its transport must not depend on another
+    // component, such as an authenticator, which may stand for another tenant by then.
+    bool parts_with_backends = false;
   };
   struct Output {
     OutputIdentity identity;
@@ -110,6 +113,9 @@ class DurableQueue {
   // Moves the backlogs that a full disk has held up, and takes over those of components that have
   // ended. The owner calls it now and then, while nobody changes the outputs.
   void finish_moves();
+  // Sets aside what removed outputs haven't taken. The owner ends all partings after end_run().
+  enum class Partings : unsigned char { finished, all };
+  void end_partings(Partings which);
   // Returns for each outlet the log that gets its new records, and makes these logs if necessary.
   std::vector<std::shared_ptr<queue::Log>> open_logs();
   void start_senders();
@@ -147,6 +153,13 @@ class DurableQueue {
     std::vector<std::string> newcomers;
     bool has_records = false;  // If false, the backlog is only the batch that was being gathered.
   };
+  // The sender of a removed output is held until it is clear that nobody inherits its backlog.
+  struct Parting {
+    std::string key;
+    std::shared_ptr<Sender> sender;
+    StopSource run;
+    bool has_begun = false;
+  };
   using Heirs = std::vector<std::vector<size_t>>;
 
   static std::map<std::string, std::vector<std::string>> former_keys_of(
@@ -163,6 +176,10 @@ class DurableQueue {
   void take_over(const std::string& folder, const std::vector<NextOutput>& next);
   void set_age(StoredData::Claim::Age age);
   void note_if_new();
+  // These three are in durable_queue_parting.cc.
+  void keep_for_parting(std::vector<RunningOutlet>& gone, const std::string& key);
+  void part_with(const std::string& key);
+  void stop_held_partings();
   bool move_out(const std::string& key);
   void keep_without_owner(const std::string& key);
   void keep_split_off_without_owner();
@@ -208,6 +225,7 @@ class DurableQueue {
   std::atomic<bool> is_synced_ = false;
   mutable Mutex mutex_;
   std::vector<RunningOutlet> outlets_ GUARDED_BY(mutex_);
+  std::vector<Parting> partings_ GUARDED_BY(mutex_);
   std::shared_ptr<StoredData::Claim> claim_ GUARDED_BY(mutex_);
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::optional<Duration> age_max_ GUARDED_BY(mutex_);

@@ -1,0 +1,50 @@
+// A backend that a change removes still gets what was accepted for it, if it takes that at once.
+// Otherwise each new tenant would leave the batch of that moment without an owner.
+#include "components/shared/outgoing/storage/durable_queue.h"
+
+namespace alloy::outgoing {
+
+void DurableQueue::keep_for_parting(std::vector<RunningOutlet>& gone, const std::string& key) {
+  const auto outlet = std::ranges::find(gone, key, &Outlet::key);
+  if (!options_.parts_with_backends || outlet == gone.end() || !outlet->stop ||
+      outlet->sender->is_failing() || store_->waiting_for(key).records_pending == 0)
+    return;
+  outlet->sender->hold();
+  const MutexLock lock(mutex_);
+  partings_.push_back({key, outlet->sender, *outlet->stop});
+  gone.erase(outlet);
+}
+
+void DurableQueue::part_with(const std::string& key) {
+  const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
+  MutexLock lock(mutex_);
+  const auto parting = std::ranges::find(partings_, key, &Parting::key);
+  if (parting == partings_.end() || parting->run.stop_requested()) {
+    lock.unlock();
+    return keep_without_owner(key);
+  }
+  parting->has_begun = true;
+  parting->sender->set_queues(logs);
+  tasks_.spawn(Sender::retire(parting->sender, parting->run));
+}
+
+void DurableQueue::stop_held_partings() {
+  const MutexLock lock(mutex_);
+  for (Parting& parting : partings_)
+    if (!parting.has_begun) parting.run.request_stop();
+}
+
+void DurableQueue::end_partings(Partings which) {
+  std::vector<Parting> ended;
+  {
+    const MutexLock lock(mutex_);
+    for (Parting& parting : std::exchange(partings_, {})) {
+      if (which == Partings::all) parting.run.request_stop();
+      (parting.run.stop_requested() ? ended : partings_).push_back(std::move(parting));
+    }
+  }
+  for (const Parting& parting : ended)
+    if (parting.has_begun) keep_without_owner(parting.key);
+}
+
+}  // namespace alloy::outgoing
