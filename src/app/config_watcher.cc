@@ -154,7 +154,11 @@ Task<ConfigWatcher::Contents> ConfigWatcher::wait_for_writer(Contents written, S
 }
 
 bool ConfigWatcher::is_retry_due() {
-  return retry_ == Retry::may_help && options_.clock.steady() - requested_at_ >= retry_pause_;
+  const Retry retry = retry_;
+  const bool may_help =
+      retry == Retry::may_help ||
+      (retry == Retry::after_a_change && options_.tried_changes() != changes_at_request_);
+  return may_help && options_.clock.steady() - requested_at_ >= retry_pause_;
 }
 
 // `generator > config.alloy` leaves the file without blocks for as long as the generator needs, and
@@ -171,6 +175,7 @@ void ConfigWatcher::request_reload(const Contents& contents, std::string_view wh
         {{"file", file->name}});
   }
   requested_at_ = options_.clock.steady();
+  changes_at_request_ = options_.tried_changes();
   retry_pause_ = std::clamp<Duration>(retry_pause_ * 2, 2s, config_retry_pause_max);
   options_.logger.info(why);
   options_.reload_requested.notify();

@@ -39,6 +39,7 @@ class ConfigWatcher {
     Logger logger;
     Event& reload_requested;
     std::function<std::vector<syntax::SourcePointer>()> files_in_force;
+    std::function<uint64_t()> tried_changes;  // See Controller::tried_changes().
   };
 
   explicit ConfigWatcher(Options options) : options_(std::move(options)) {}
@@ -49,7 +50,8 @@ class ConfigWatcher {
 
   // Says whether the last load was refused for a reason outside of the files, such as a file that
   // `local.file` doesn't find yet. It may be called from any thread.
-  enum class Retry : unsigned char { useless, may_help };
+  // Any other refusal may be due to a module or a text whose new version is yet to come.
+  enum class Retry : unsigned char { useless, after_a_change, may_help };
   void loaded(Retry retry) { retry_ = retry; }
 
  private:
@@ -74,6 +76,7 @@ class ConfigWatcher {
   std::atomic<Retry> retry_ = Retry::useless;
   Duration retry_pause_{};
   SteadyTime requested_at_;
+  uint64_t changes_at_request_ = 0;
 };
 
 }  // namespace alloy::app

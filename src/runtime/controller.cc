@@ -85,6 +85,7 @@ struct Controller::State {
   // `loading` also guards the next two members.
   std::string module_path;
   bool is_last_text_accepted = true;
+  std::atomic<uint64_t> tried_changes = 0;
   StopSource following_stop;
   TaskGroup following{environment.options.executor.any()};
 
@@ -238,6 +239,7 @@ Task<bool> Controller::State::load_offers() {
       co_await load_or_keep.decide_texts(root, *parse_content(in_force), std::move(change.texts));
   LoadResult loaded;
   const ModuleOffers offers(root);
+  if (offers.has_new() || !known.empty()) ++tried_changes;
   // A load would also take the texts that have to wait.
   if ((offers.has_new() || offers.has_refused() || !with_modules.empty()) && !changes.has_waiting())
     loaded = co_await decide_offers(in_force, known);
@@ -481,6 +483,8 @@ std::vector<syntax::SourcePointer> Controller::sources() const {
   MutexLock lock(state_->mutex);
   return state_->sources;
 }
+
+uint64_t Controller::tried_changes() const { return state_->tried_changes; }
 
 const ControllerOptions& Controller::options() const { return state_->environment.options; }
 

@@ -141,6 +141,8 @@ class Controller final : public ComponentDirectory {
   // Returns the numbers of the ports that the components listen on.
   std::set<std::string> ports() const;
   const ControllerOptions& options() const;
+  // Grows when a text or a module changes under `keep`, after which a refused load may succeed.
+  uint64_t tried_changes() const;
   // Returns the source texts of the configuration in force.
   std::vector<syntax::SourcePointer> sources() const;
   // Returns ConfigSource::sha256() of the configuration in force, or an empty string if there is

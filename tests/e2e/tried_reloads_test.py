@@ -1,6 +1,7 @@
 """What a plan or a reload under `keep` only tries takes no data, and fails where the commit would."""
 import concurrent.futures
 import contextlib
+import json
 import socket
 import subprocess
 import threading
@@ -8,9 +9,9 @@ import unittest
 
 from entrance_test import post
 from http_targets import Quiet, Server
-from log_sink import LogSink
+from log_sink import LogSink, sink as push_format
 from peers import ALLOY, BUSY, Alloy, Certificate, Story, eventually, free_port, http
-from safe_changes_test import KEEP, QUICK, is_open, writer
+from safe_changes_test import KEEP, QUICK, api, is_open, writer
 
 
 def syslog(address):
@@ -298,6 +299,19 @@ class Tried(Story):
         self.start("")
         self.assertIn("remotecfg: not tried", self.plan(f'remotecfg {{ url = "http://127.0.0.1:{free_port()}" }}\n')[1])
 
+    def test_a_watched_file_is_tried_again_when_its_module_has_followed(self):
+        module = self.folder / "module"
+        declare = 'declare "d" {\nargument "%s" { }\nloki.echo "e" { }\n}\n'
+        config = f'import.file "m" {{ filename = "{module}" }}\nm.d "a" {{ %s = 1 }}\n'
+        module.write_text(declare % "old")
+        self.start(config % "old", "--config.watch")
+        (self.folder / "next").write_text(config % "new")
+        (self.folder / "next").rename(self.alloy.config_path)
+        eventually(lambda: self.alloy.metric_sum("alloy_config_last_load_successful") == 0)
+        (self.folder / "next").write_text(declare % "new")
+        (self.folder / "next").rename(module)
+        eventually(lambda: self.alloy.metric_sum("alloy_config_last_load_successful") == 1, 60)
+
 
 class Applied(Story):
     command = Tried.command
@@ -307,6 +321,34 @@ class Applied(Story):
         self.alloy.reload('locals { n = to_number("x") }\nloki.echo "e" {\nlifecycle { enabled = false }\n}\n')
         self.assertIn("locals.n has failed", self.command("eval", "locals.n + 1")[1])
         self.assertIn("loki.echo.e is switched off", self.command("eval", "loki.echo.e.receiver")[1])
+
+    def test_the_open_batch_still_reaches_a_tenant_that_is_replaced(self):
+        arrivals, port, tenant = [], free_port(), self.folder / "tenant"
+
+        class Backend(Quiet):
+            def do_POST(self):
+                streams = push_format.decode_push_request(self.rfile.read(int(self.headers["Content-Length"])))
+                arrivals.extend((self.headers["X-Scope-OrgID"], line) for _, lines in streams for line in lines)
+                self.answer(204, b"")
+        config = (api(port) + f'local.file "t" {{ filename = "{tenant}" }}\nloki.write "out" {{\nendpoint {{\n'
+                  f'url = "http://{self.enter(Server(Backend)).address}"\nbatch_wait = "1h"\ntenant_id = %s\n}}\n}}\n')
+
+        def push(line):
+            body = json.dumps({"streams": [{"stream": {"a": "b"}, "values": [["1", line]]}]}).encode()
+            eventually(lambda: post(port, "/loki/api/v1/push", body, {"Content-Type": "application/json"}) == 204)
+        tenant.write_text("b")
+        alloy = self.enter(Alloy(self.folder, config % '"a"'))
+        push("before the reload")
+        self.assertEqual(alloy.reload(config % "local.file.t.content")[0], 200)
+        eventually(lambda: arrivals)
+        push("before the new file")
+        (self.folder / "next").write_text("c")
+        (self.folder / "next").rename(tenant)
+        eventually(lambda: len(arrivals) == 2)
+        push("last")
+        self.assertEqual(alloy.stop(), 0)
+        self.assertEqual(arrivals, [("a", "before the reload"), ("b", "before the new file"), ("c", "last")])
+        self.assertNotIn("no other gets the data", alloy.log())
 
     def test_a_backlog_goes_to_a_writer_that_has_had_its_destination_all_along(self):
         sink = self.enter(LogSink())

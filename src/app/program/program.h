@@ -163,7 +163,8 @@ class Program {
                                    .metrics = metrics_.registry()}};
   Event reload_requested_;
   ConfigWatcher watcher_{{config_path_, options_.lock_file, executor_, real_clock(), logger_,
-                          reload_requested_, [this] { return controller_->sources(); }}};
+                          reload_requested_, [this] { return controller_->sources(); },
+                          [this] { return controller_->tried_changes(); }}};
   Result<int> status_ = 0;
 };
 

@@ -38,9 +38,11 @@ Task<LoadResult> Program::load(Program* self) {
     mask_messages(loaded.error().diagnostics, mask);
   }
   self->configuration_api_.loaded(loaded, masked(self->references_, self->controller_->sources()));
-  const bool may_pass =
-      !loaded && loaded.error().may_pass && loaded.error().stage == LoadFailure::Stage::refused;
-  self->watcher_.loaded(may_pass ? ConfigWatcher::Retry::may_help : ConfigWatcher::Retry::useless);
+  using enum ConfigWatcher::Retry;
+  const bool is_refused = !loaded && loaded.error().stage == LoadFailure::Stage::refused;
+  self->watcher_.loaded(!is_refused               ? useless
+                        : loaded.error().may_pass ? may_help
+                                                  : after_a_change);
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
   self->unowned_folders_.configuration_loaded();
