@@ -207,10 +207,16 @@ class Overload(Story):
         self.assertLess(peaks[1], peaks[0] + 35 * MIB)
 
     def test_the_caches_of_patterns_fit_into_the_limit(self):
+        self.search_with_patterns(20, lines=2000)
+
+    def test_the_caches_of_hundreds_of_patterns_fit_too(self):
+        self.search_with_patterns(400, lines=100)
+
+    def search_with_patterns(self, count, lines):
         rng = random.Random(1)
-        lines = "".join("".join(rng.choices("0123456789abc ", k=200)) + "\n" for _ in range(2000))
+        lines = "".join("".join(rng.choices("0123456789abc ", k=200)) + "\n" for _ in range(lines))
         (self.folder / "a.log").write_text(lines + "123 timeout0\n")
-        stages = "".join("stage.drop { expression = `\\d{3}.{0,40}timeout%d` }\n" % i for i in range(20))
+        stages = "".join("stage.drop { expression = `\\d{3}.{0,40}timeout%d` }\n" % i for i in range(count))
         config = """loki.source.file "f" {
           targets    = [{__path__ = "%s/a.log"}]
           forward_to = [loki.process.p.receiver]

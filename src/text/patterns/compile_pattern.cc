@@ -1,6 +1,7 @@
 #include "text/patterns/compile_pattern.h"
 
 #include <algorithm>
+#include <atomic>
 #include <random>
 #include <stdexcept>
 
@@ -60,28 +61,51 @@ uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
   return copies * groups * 2 * sizeof(char*);
 }
 
+// Counts the live programs that may fill their caches.
+constinit std::atomic<uint64_t> filling_programs = 0;
+
 // RE2 fills the room that a program leaves with a cache, and never gives that back. A short pattern
 // such as \d.{0,40}x fills any room, and is several times slower in a small one. So the room
-// follows the memory limit, and the size of a large pattern.
-std::shared_ptr<const re2::RE2> make_program(const std::string& source, uint64_t bytes_max) {
+// follows the memory limit, and the size of a large pattern. The more such programs there are
+// already, which `rivals` says, the less the next one gets.
+std::unique_ptr<const re2::RE2> make_program(const std::string& source, uint64_t bytes_max,
+                                             uint64_t rivals) {
   constexpr uint64_t cache_bytes_max = 32 << 20;
   constexpr uint64_t room_min = 256 << 10;
+  constexpr uint64_t crowded_room_min = 16 << 10;
   constexpr uint64_t room_per_source_byte = 2048;
   constexpr uint64_t room_per_instruction = 512;  // With less, RE2 uses no cache at all.
-  const uint64_t least = bytes_of_share({.parts = 128, .bytes_max = 16 << 20});
-  const uint64_t most = bytes_of_share({.parts = 16, .bytes_max = cache_bytes_max});
-  uint64_t room = std::max(std::clamp(source.size() * room_per_source_byte, least, most), room_min);
+  constexpr uint64_t few_rivals = 8;
+  const auto shrunk = [&](uint64_t bytes) {
+    return std::max(bytes * few_rivals / std::max(rivals, few_rivals), crowded_room_min);
+  };
+  const uint64_t usual = std::max(bytes_of_share({.parts = 128, .bytes_max = 16 << 20}), room_min);
+  const uint64_t least = shrunk(std::min(usual, bytes_max));
+  const uint64_t largest = bytes_of_share({.parts = 16, .bytes_max = cache_bytes_max});
+  const uint64_t most = std::max(shrunk(shrunk(largest)), least);
+  uint64_t room = std::clamp(source.size() * room_per_source_byte, least, most);
   re2::RE2::Options options;
   options.set_log_errors(false);
   while (true) {
     options.set_max_mem(static_cast<int64_t>(std::min(room, bytes_max)));
-    auto program = std::make_shared<const re2::RE2>(source, options);
+    auto program = std::make_unique<const re2::RE2>(source, options);
     const uint64_t wanted = program->error_code() == re2::RE2::ErrorPatternTooLarge
                                 ? 8 * room
                                 : std::min(instructions_of(*program) * room_per_instruction, most);
     if (wanted <= room || room >= bytes_max) return program;
     room = wanted;
   }
+}
+
+std::shared_ptr<const re2::RE2> make_counted_program(const std::string& source,
+                                                     uint64_t bytes_max) {
+  if (!may_fill_its_cache(source)) return make_program(source, bytes_max, 0);
+  auto program = make_program(source, bytes_max, filling_programs);
+  ++filling_programs;
+  return {program.release(), [](const re2::RE2* unused) {
+            delete unused;
+            --filling_programs;
+          }};
 }
 
 // Threads that search with the same program share a lock, so a small one has several copies.
@@ -95,7 +119,7 @@ std::shared_ptr<const re2::RE2> find_or_make_program(const std::string& source, 
   const std::string key_of_copy = fmt::format("{}/{}", random() % copies_max, key);
   if (auto known = in_use.find(key)) return known;
   if (auto known = in_use.find(key_of_copy)) return known;
-  auto program = make_program(source, static_cast<uint64_t>(bytes_max));
+  auto program = make_counted_program(source, static_cast<uint64_t>(bytes_max));
   in_use.add(program->ProgramSize() >= large_instructions_min ? key : key_of_copy, program);
   return program;
 }

@@ -94,4 +94,11 @@ PatternCost estimate_cost(std::string_view source) {
   return cost;
 }
 
+bool may_fill_its_cache(std::string_view source) {
+  constexpr uint64_t long_repeat_min = 8;
+  for (size_t at = source.find('{'); at != std::string_view::npos; at = source.find('{', at + 1))
+    if (read_repeat(source.substr(at + 1)).most >= long_repeat_min) return true;
+  return false;
+}
+
 }  // namespace alloy

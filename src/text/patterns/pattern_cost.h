@@ -14,4 +14,8 @@ struct PatternCost {
 
 PatternCost estimate_cost(std::string_view source);
 
+// Tells whether the pattern has a long counted repeat. Only such a one, as in \d.{0,40}x, usually
+// has so many states that they fill any cache.
+bool may_fill_its_cache(std::string_view source);
+
 }  // namespace alloy
