@@ -82,7 +82,7 @@ std::unique_ptr<const re2::RE2> make_program(const std::string& source, uint64_t
   const uint64_t usual = std::max(bytes_of_share({.parts = 128, .bytes_max = 16 << 20}), room_min);
   const uint64_t least = shrunk(std::min(usual, bytes_max));
   const uint64_t largest = bytes_of_share({.parts = 16, .bytes_max = cache_bytes_max});
-  const uint64_t most = std::max(shrunk(shrunk(largest)), least);
+  const uint64_t most = std::max(shrunk(largest), least);
   uint64_t room = std::clamp(source.size() * room_per_source_byte, least, most);
   re2::RE2::Options options;
   options.set_log_errors(false);
