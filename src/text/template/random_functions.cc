@@ -27,8 +27,8 @@ uint64_t random_bits() {
 
 bool letters(Arguments in, std::string_view alphabet, Value& out, Failure& failure) {
   const int64_t count = in[0].as_integer().value;
-  if (count < 0 || count > count_max)
-    return failure.at_limit("a random text can't have so many letters");
+  if (count < 0) return failure("a random text can't have so many letters");
+  if (count > count_max) return failure.at_limit("a random text can't have so many letters");
   std::string text;
   for (int64_t i = 0; i < count; ++i) text += alphabet[random_bits() % alphabet.size()];
   out = Value::text(std::move(text));
@@ -56,8 +56,8 @@ bool ascii(Arguments in, Value& out, Failure& failure) {
 // Returns that many random bytes in base64.
 bool bytes(Arguments in, Value& out, Failure& failure) {
   const int64_t count = in[0].as_integer().value;
-  if (count < 0 || count > count_max)
-    return failure.at_limit("there can't be so many random bytes");
+  if (count < 0) return failure("there can't be so many random bytes");
+  if (count > count_max) return failure.at_limit("there can't be so many random bytes");
   std::string text(static_cast<size_t>(count), '\0');
   RAND_bytes(reinterpret_cast<unsigned char*>(text.data()), static_cast<int>(count));
   out = Value::text(encode_base64(text, Base64Alphabet::standard));
