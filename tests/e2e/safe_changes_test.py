@@ -139,7 +139,8 @@ class Keep(WithWaitingLines):
         self.assertEqual(self.alloy.reload(self.both)[0], 200)
         self.assertEqual(self.alloy.metric_sum("loki_write_queue_pending_entries"), 50)
         self.assertEqual(self.alloy.reload(writer([self.first.url]))[0], 200)
-        self.assertEqual(self.alloy.metric_sum("alloy_writer_abandoned_entries_total"), 50)
+        # An endpoint that hasn't failed yet first gets another attempt.
+        eventually(lambda: self.alloy.metric_sum("alloy_writer_abandoned_entries_total") == 50)
 
     def test_a_good_reload_is_applied_during_an_outage_and_hands_ports_over(self):
         port, otlp_port, moved = free_port(), free_port(), free_port()

@@ -350,6 +350,18 @@ class Applied(Story):
         self.assertEqual(arrivals, [("a", "before the reload"), ("b", "before the new file"), ("c", "last")])
         self.assertNotIn("no other gets the data", alloy.log())
 
+    def test_a_former_address_does_not_get_the_new_token_of_a_file(self):
+        former, token, port = self.enter(LogSink()), self.folder / "token", free_port()
+        config = api(port) + f'loki.write "out" {{\nendpoint {{\nurl = "%s"\nbatch_wait = "1h"\nbearer_token_file = "{token}"\n}}\n}}\n'
+        token.write_text("a")
+        alloy = self.enter(Alloy(self.folder, config % former.url))
+        body = json.dumps({"streams": [{"stream": {"a": "b"}, "values": [["1", "a line"]]}]}).encode()
+        eventually(lambda: post(port, "/loki/api/v1/push", body, {"Content-Type": "application/json"}) == 204)
+        token.write_text("b")
+        self.assertEqual(alloy.reload(config % self.enter(LogSink()).url)[0], 200)
+        eventually(lambda: alloy.metric_sum("alloy_writer_abandoned_entries_total") == 1)
+        self.assertFalse(former.lines)
+
     def test_a_backlog_goes_to_a_writer_that_has_had_its_destination_all_along(self):
         sink = self.enter(LogSink())
         sink.status = 503

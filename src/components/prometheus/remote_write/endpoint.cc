@@ -100,6 +100,9 @@ outgoing::EndpointIdentity identity_of(const EndpointArguments& a) {
   if (a.collector_rules) {
     for (const auto& [header, path] : a.collector_rules->header_files) destination.add_secret(path);
   }
+  if (a.sigv4 || a.azuread || a.google_iam ||
+      (a.collector_rules && !a.collector_rules->header_files.empty()))
+    identity.has_outside_credentials = true;
   return identity;
 }
 

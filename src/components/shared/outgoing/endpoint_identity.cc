@@ -1,11 +1,24 @@
 #include "components/shared/outgoing/endpoint_identity.h"
 
+#include <tuple>
 #include <utility>
 
 #include "components/shared/outgoing/storage/owners.h"
 #include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::outgoing {
+namespace {
+
+bool reads_credentials_from_files(const net::HttpClientOptions& client) {
+  const auto& [basic, other, oauth2] =
+      std::tie(client.basic_auth, client.authorization, client.oauth2);
+  return !client.tls.cert_file.empty() ||
+         (basic && !(basic->username_file + basic->password_file).empty()) ||
+         (other && !other->credentials_file.empty()) ||
+         (oauth2 && !(oauth2->client_secret_file + oauth2->tls.cert_file).empty());
+}
+
+}  // namespace
 
 EndpointIdentity EndpointIdentity::of(std::string name, std::string url,
                                       const std::map<std::string, std::string>& headers,
@@ -33,7 +46,9 @@ EndpointIdentity EndpointIdentity::of(std::string name, std::string url,
   }
   add_token_file(destination, http.authorization ? http.authorization->credentials_file
                                                  : http.bearer_token_file);
-  return {.destination = std::move(destination), .url = std::move(url)};
+  return {.destination = std::move(destination),
+          .url = std::move(url),
+          .has_outside_credentials = reads_credentials_from_files(http.options(""))};
 }
 
 }  // namespace alloy::outgoing

@@ -91,8 +91,7 @@ class EndpointSet {
                 .flush =
                     Endpoint::takes_lines ? std::function<void()>([this] { seal_all(); }) : nullptr,
                 .count_removed = [this](const auto& counts) { owner_.count_abandoned(counts); },
-                .settle = [this](Settling step) { settle(step); },
-                .parts_with_backends = true}) {
+                .settle = [this](Settling step) { settle(step); }}) {
     input_.set_queue(queue_, [this] {
       wants_separation_ = true;
       changed_.notify();
@@ -116,7 +115,8 @@ class EndpointSet {
       outputs.push_back({.identity = {plan.identity.destination},
                          .released_keys = {plan.identity.released_key()},
                          .encoding = plan.settings.hash(),
-                         .logger = owner_.logger_of(plan)});
+                         .logger = owner_.logger_of(plan),
+                         .may_part = !plan.identity.has_outside_credentials});
       if (sharing == Sharing::none) outputs.back().encoding ^= number_of(plan.identity.destination);
       // A reload fails if the new log can't be created on disk. The first load falls back to
       // memory.

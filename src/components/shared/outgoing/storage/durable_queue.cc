@@ -325,6 +325,7 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
     is_settled_ &= outlet.key == key;
     outlet.key = key;
     outlet.encoding = outputs[i].encoding;
+    outlet.may_part = outputs[i].may_part;
     outlet.sender->set_key(key);
   }
   return gone;
@@ -349,10 +350,11 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   const std::vector<std::string> present = keys_in(outlets());
   if (context_.dry_run != nullptr) context_.dry_run->note_readers(keys_in(next));
   if (present != keys_in(next)) decide_backlogs();
-  end_partings(Partings::all);
+  const std::vector<std::string> parting = end_partings_with_heirs(next);
   StoredData::Keys keys{.former = store_->reader_keys(), .next = keys_in(next)};
   std::vector<std::string>& former = keys.former;
   for (const Undecided& each : undecided_) std::erase(former, each.key);
+  for (const std::string& key : parting) std::erase(former, key);
   for (const std::string& key : present)
     if (!contains(former, key)) former.push_back(key);
   const bool is_command = context_.stored != nullptr && context_.stored->sends_by_command();

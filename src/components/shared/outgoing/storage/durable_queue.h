@@ -66,9 +66,6 @@ class DurableQueue {
     // Tells whether an output leads to another tenant or account than when it was set. Only outputs
     // that are components can.
     std::function<bool()> is_outdated = nullptr;
-    // A removed output gets a few seconds for its backlog. Its transport must not depend on another
-    // component, such as an authenticator, which may stand for another tenant by then.
-    bool parts_with_backends = false;
   };
   struct Output {
     OutputIdentity identity;
@@ -77,6 +74,10 @@ class DurableQueue {
     Logger logger = {};
     bool is_component = false;   // It may still change the data, unlike a backend.
     bool copies_to_all = false;  // Each of its destinations is owed the data, unlike in `failover`.
+    // When it is removed, it gets a few seconds for its backlog. Its transport must not depend on a
+    // file or another component, such as an authenticator, which may stand for another tenant by
+    // then.
+    bool may_part = false;
   };
   struct Outlet {
     std::string key;
@@ -144,6 +145,7 @@ class DurableQueue {
   struct RunningOutlet : Outlet {
     std::optional<StopSource> stop = {};  // It is set while the sender runs.
     bool is_held = false;
+    bool may_part = false;
   };
   struct Undecided {
     std::string key;
@@ -176,10 +178,11 @@ class DurableQueue {
   void take_over(const std::string& folder, const std::vector<NextOutput>& next);
   void set_age(StoredData::Claim::Age age);
   void note_if_new();
-  // These three are in durable_queue_parting.cc.
+  // These four are in durable_queue_parting.cc.
   void keep_for_parting(std::vector<RunningOutlet>& gone, const std::string& key);
   void part_with(const std::string& key);
   void stop_held_partings();
+  std::vector<std::string> end_partings_with_heirs(const std::vector<NextOutput>& next);
   bool move_out(const std::string& key);
   void keep_without_owner(const std::string& key);
   void keep_split_off_without_owner();

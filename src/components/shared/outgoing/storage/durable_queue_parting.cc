@@ -6,8 +6,8 @@ namespace alloy::outgoing {
 
 void DurableQueue::keep_for_parting(std::vector<RunningOutlet>& gone, const std::string& key) {
   const auto outlet = std::ranges::find(gone, key, &Outlet::key);
-  if (!options_.parts_with_backends || outlet == gone.end() || !outlet->stop ||
-      outlet->sender->is_failing() || store_->waiting_for(key).records_pending == 0)
+  if (outlet == gone.end() || !outlet->may_part || !outlet->stop || outlet->sender->is_failing() ||
+      store_->waiting_for(key).records_pending == 0)
     return;
   outlet->sender->hold();
   const MutexLock lock(mutex_);
@@ -43,8 +43,27 @@ void DurableQueue::end_partings(Partings which) {
       (parting.run.stop_requested() ? ended : partings_).push_back(std::move(parting));
     }
   }
-  for (const Parting& parting : ended)
+  for (const Parting& parting : ended) {
+    parting.sender->hold();  // It mustn't open the reader again that is moved away.
     if (parting.has_begun) keep_without_owner(parting.key);
+  }
+}
+
+// A destination that returns gets its backlog with a new sender. Returns the keys of the others.
+std::vector<std::string> DurableQueue::end_partings_with_heirs(
+    const std::vector<NextOutput>& next) {
+  std::vector<std::string> others;
+  {
+    const MutexLock lock(mutex_);
+    for (Parting& parting : partings_) {
+      if (find_heirs({&parting.key, 1}, next, Inheritance::same_owner).front().empty())
+        others.push_back(parting.key);
+      else
+        parting.run.request_stop();
+    }
+  }
+  end_partings(Partings::finished);
+  return others;
 }
 
 }  // namespace alloy::outgoing
