@@ -59,23 +59,65 @@ std::vector<std::vector<std::string>> plain_texts_of(std::string_view pattern) {
   return alternatives;
 }
 
+// Turns a(b|c)d into abd|acd, with the first group. Returns nothing if that group is repeated, or
+// if the pattern has outer alternatives.
+std::optional<std::string> spelled_out(std::string_view pattern) {
+  constexpr size_t repeated_bytes_max = 64 << 10;
+  std::vector<size_t> marks;  // These are the places of the group's brackets and bars.
+  bool is_closed = false;
+  int depth = 0;
+  for (size_t place = 0; place < pattern.size();) {
+    const std::optional<size_t> size = token_size(pattern.substr(place));
+    const char first = pattern[place];
+    depth += first == '(' ? 1 : 0;
+    if (!size || (depth == 0 && first == '|')) return std::nullopt;
+    if (!is_closed && depth == 1 && std::string_view("(|)").contains(first)) marks.push_back(place);
+    if (first == ')' && --depth == 0) is_closed = true;
+    place += *size;
+  }
+  if (!is_closed) return std::nullopt;
+  const std::string_view before = pattern.substr(0, marks.front());
+  const std::string_view after = pattern.substr(marks.back() + 1);
+  if (after.find_first_of("*+?{") == 0 ||
+      marks.size() * (before.size() + after.size()) > repeated_bytes_max)
+    return std::nullopt;
+  if (pattern.substr(marks.front()).starts_with("(?:")) marks.front() += 2;
+  std::string all;
+  for (size_t i = 1; i < marks.size(); ++i) {
+    const std::string_view inner = pattern.substr(marks[i - 1] + 1, marks[i] - marks[i - 1] - 1);
+    all.append(i > 1 ? "|" : "").append(before).append(inner).append(after);
+  }
+  return all;
+}
+
 // Each value that a matcher accepts begins with one of these texts, or else contains one.
 struct Listing {
   std::vector<std::string> texts;
   bool is_anywhere = false;
 };
 
-std::vector<Listing> listings_of(const LogSelector::Matcher& matcher) {
-  std::vector<Listing> listings = {{.texts = beginnings_of(matcher)}};
-  if (matcher.operation != LogSelector::Operation::matches) return listings;
-  const auto alternatives = plain_texts_of(matcher.value);
+void add_listings(std::string_view pattern, std::vector<Listing>& listings) {
+  const auto alternatives = plain_texts_of(pattern);
   if (alternatives.size() == 1) {
     for (const std::string& text : alternatives.front()) listings.push_back({{text}, true});
   } else {
-    listings.push_back({.is_anywhere = true});
-    for (const std::vector<std::string>& texts : alternatives)
-      listings.back().texts.push_back(std::ranges::max(texts, {}, &std::string::size));
+    // The longest text is mostly the rarest, unless it is an ending such as _total.
+    Listing longest{.is_anywhere = true};
+    Listing first{.is_anywhere = true};
+    for (const std::vector<std::string>& texts : alternatives) {
+      longest.texts.push_back(std::ranges::max(texts, {}, &std::string::size));
+      first.texts.push_back(texts.front());
+    }
+    listings.push_back(std::move(longest));
+    listings.push_back(std::move(first));
   }
+}
+
+std::vector<Listing> listings_of(const LogSelector::Matcher& matcher) {
+  std::vector<Listing> listings = {{.texts = beginnings_of(matcher)}};
+  if (matcher.operation != LogSelector::Operation::matches) return listings;
+  add_listings(matcher.value, listings);
+  if (const auto longer = spelled_out(matcher.value)) add_listings(*longer, listings);
   return listings;
 }
 

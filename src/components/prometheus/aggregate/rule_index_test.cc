@@ -36,9 +36,10 @@ TEST_CASE("the index of rules misses no series that a pattern matches") {
 
 TEST_CASE("the index of rules misses no series that a random pattern matches") {
   constexpr std::string_view tokens[] = {
-      "a",    "b",    "ab",   "-",           ".",     "*",       "+",     "?",     "|", "(",
-      ")",    "(?:",  "(?i)", "[",           "]",     "^",       "{0}",   "{1,2}", "{", "}",
-      "[ab]", "[]a]", "[^]]", "[[:alpha:]]", R"(\w)", R"(\x61)", R"(\|)", R"(\)"};
+      "a",     "b",       "ab",    "-",    ".",      "*",      "+",    "?",
+      "|",     "(",       ")",     "(?:",  "(?i)",   "[",      "]",    "^",
+      "{0}",   "{1,2}",   "{",     "}",    "[ab]",   "[]a]",   "[^]]", "[[:alpha:]]",
+      R"(\w)", R"(\x61)", R"(\|)", R"(\)", "(a|b-)", "(?:ab|)"};
   std::vector<std::string> jobs = {""};
   for (size_t i = 0; jobs[i].size() < 3; ++i)
     for (const char c : std::string_view("abA-]|")) jobs.push_back(jobs[i] + c);
@@ -76,6 +77,16 @@ TEST_CASE("rules whose patterns begin alike are told apart by a later text") {
     CHECK(index.first_match(labels) == rules[2 * 777 + position]);
     CHECK(index.candidates(labels).size() <= 5);
   }
+}
+
+TEST_CASE("rules are told apart by the alternatives of a group") {
+  std::vector<RulePointer> rules(1000);
+  for (size_t i = 0; i < rules.size(); ++i)
+    rules[i] = rule_matching(fmt::format(R"({{__name__=~"(app{0}|http{0})_.*"}})", i));
+  const RuleIndex index(rules);
+  const std::vector<Label> labels = {{"__name__", "http777_requests_total"}};
+  CHECK(index.first_match(labels) == rules[777]);
+  CHECK(index.candidates(labels).size() <= 5);
 }
 
 TEST_CASE("a series tries only a few of many rules") {
