@@ -43,9 +43,15 @@ UnownedFolders::UnownedFolders(Options options)
 
 Task<> UnownedFolders::run(AnyExecutor blocking, StopToken stop) {
   // Queues hand backlogs over for a few seconds after a load.
+  SteadyTime next_look{};
+  uint64_t orphans = 0;
   for (Wake wake = Wake::notified; wake != Wake::stopped;
-       wake = co_await loaded_.wait(stop,
-                                    wake == Wake::notified ? settling_time_max : look_interval)) {
+       wake = co_await loaded_.wait(stop, settling_time_max)) {
+    const uint64_t former_orphans = std::exchange(orphans, options_.stored.orphans());
+    if (wake == Wake::elapsed && orphans == former_orphans && options_.clock.steady() < next_look)
+      continue;
+    next_look =
+        options_.clock.steady() + (wake == Wake::notified ? Duration::zero() : look_interval);
     const SteadyTime deadline = options_.clock.steady() + settling_time_max;
     while (!options_.stored.is_settled() && options_.clock.steady() < deadline)
       if (co_await options_.clock.sleep(20ms, stop) == Wake::stopped) co_return;
