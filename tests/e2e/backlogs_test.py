@@ -2,6 +2,7 @@
 neighbour on the disk, a loss of power, a memory limit, or a dead output beside a working one."""
 import base64
 import random
+import tempfile
 import unittest
 
 from contract import wire
@@ -48,6 +49,23 @@ class Spellings(StoreStory):
         client.send(ITEMS)
         self.reload(config('tenant_id = "a"'))
         self.assertEqual(self.check_arrivals({"hosted/a": client.acknowledged}), 0)
+
+
+class ReturningLabels(StoreStory):
+    def test_a_backlog_keeps_its_order_when_a_writer_gets_a_former_label_back(self):
+        for kind, signal in ((LOKI, "api"), (PROMETHEUS, "samples")):
+            client, self.backend.status = Client(signal), 503
+            self.backend.taken.clear()
+
+            def config(label, *others, kind=kind, client=client):
+                endpoints = "".join(endpoint(kind, self.backend.url(name)) for name in ("hosted", *others))
+                return client.receiver(f"{kind}.{label}") + block(kind, label, endpoints)
+            with self.subTest(kind):
+                self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config("first", "other")))
+                for step in (config("second"), config("first", "other"), config("third")):
+                    client.send(ITEMS)
+                    self.reload(step)
+                self.check_arrivals({"hosted": client.acknowledged})
 
 
 class Tenants(StoreStory):

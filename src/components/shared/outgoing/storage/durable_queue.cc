@@ -106,6 +106,9 @@ Result<> DurableQueue::open(const QueuePlace& place) {
   store_ = make_store(place.path());
   claim_folder();
   TRY(store_->open());
+  // The component may have had another label meanwhile. The backlog of that time is yet to come,
+  // and belongs between these logs and the new records.
+  if (context_.stored != nullptr && context_.stored->has_loaded()) store_->close_logs();
   if (!context_.files->is_missing(store_->folder() + new_queue_mark))
     set_age(StoredData::Claim::Age::is_new);
   take_over_former_folders();

@@ -132,6 +132,7 @@ uint64_t QueueStore::next_number() const {
 
 void QueueStore::add(Entry entry) {
   entry.log->set_synced(is_synced_);
+  entry.has_had_readers = !entry.log->reader_keys().empty();
   const auto place = std::ranges::upper_bound(entries_, entry.number, {}, &Entry::number);
   entries_.insert(place, std::move(entry));
 }
@@ -229,6 +230,10 @@ bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys)
   for (const std::string& key : entry.log->reader_keys()) {
     if (!contains(keys, key)) return false;
   }
+  // The backlog of a newcomer may still come from another folder, and be younger than this log.
+  const auto is_reader = [&](const std::string& key) { return entry.log->has_reader(key); };
+  if (entry.is_closed || (entry.has_had_readers && !std::ranges::all_of(keys, is_reader)))
+    return false;
   for (const Entry& other : entries_) {
     if (other.number <= entry.number || other.number >= parked_from_) continue;
     for (const std::string& key : other.log->reader_keys()) {
@@ -260,7 +265,13 @@ QueueStore::LogPointer QueueStore::assign(uint64_t encoding, const std::vector<s
     add({number, encoding, chosen});
   }
   for (const std::string& key : keys) chosen->add_reader(key);
+  std::ranges::find(entries_, chosen, &Entry::log)->has_had_readers = true;
   return chosen;
+}
+
+void QueueStore::close_logs() {
+  const MutexLock lock(mutex_);
+  for (Entry& entry : entries_) entry.is_closed = entry.has_had_readers;
 }
 
 QueueStore::LogPointer QueueStore::park(const std::string& key) {

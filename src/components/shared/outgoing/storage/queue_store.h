@@ -57,10 +57,12 @@ class QueueStore {
   enum class Order : unsigned char { by_age, last };
   Result<> move_reader(const std::string& key, QueueStore& target, Order order = Order::by_age);
 
-  // Returns the log for readers with this encoding: the present one if it is theirs alone and the
-  // newest for each of them, and otherwise a new one. All of them get a reader there. If its folder
-  // can't be made, the log keeps its records in memory; see Log::check_folder().
+  // Returns the log for readers with this encoding: the present one if it is already theirs alone
+  // and the newest for each of them, and otherwise a new one. All of them get a reader there. If
+  // its folder can't be made, the log keeps its records in memory; see Log::check_folder().
   LogPointer assign(uint64_t encoding, const std::vector<std::string>& keys);
+  // Keeps assign() from choosing any of the logs that have readers now.
+  void close_logs();
   // Returns a log for records that must wait for a backlog which is yet to come. Until unpark(),
   // also after a crash, it sorts behind all other logs, and queues_of() leaves it out.
   LogPointer park(const std::string& key);
@@ -87,6 +89,8 @@ class QueueStore {
     uint64_t number = 0;
     uint64_t encoding = 0;
     LogPointer log;
+    bool has_had_readers = false;
+    bool is_closed = false;
   };
 
   queue::Log::Options options_of(uint64_t number, uint64_t encoding) const;

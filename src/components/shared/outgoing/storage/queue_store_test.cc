@@ -1,5 +1,7 @@
 #include "components/shared/outgoing/storage/queue_store.h"
 
+#include <thread>
+
 #include <doctest/doctest.h>
 
 #include "queue/memory_file_system.h"
@@ -57,7 +59,7 @@ TEST_CASE("after a crash, a destination gets nothing of the one that had the log
   REQUIRE(f.store->move_reader("a", *f.store_in("elsewhere")));
   SUBCASE("before its cursor is made") {}
   SUBCASE("with a cursor that the disk had no room for") {
-    REQUIRE(f.assign(1, {"b"}) == log);
+    log->add_reader("b");
     f.files.contents.at(log->folder() + "/" + queue::CursorFile::file_name("b"))->clear();
   }
   f.open();
@@ -107,7 +109,21 @@ TEST_CASE("endpoints of equal settings share a queue, also after a restart") {
   CHECK(f.assign(2, {"c"})->folder() != folder);
   f.open();
   CHECK(f.assign(1, {"a", "b"})->folder() == folder);
-  CHECK(f.assign(1, {"a", "b", "new"})->folder() == folder);
+}
+
+TEST_CASE("the records of a newcomer stay behind the backlog that follows it") {
+  StoreFixture f;
+  f.assign(1, {"b"});
+  const auto elsewhere = f.store_in("elsewhere");
+  // The numbers of logs are milliseconds.
+  std::this_thread::sleep_for(3ms);
+  StoreFixture::append(*elsewhere->assign(1, {"a"}));
+  const auto own = f.assign(1, {"a", "b"});
+  StoreFixture::append(*own);
+  REQUIRE(elsewhere->move_reader("a", *f.store));
+  f.open();
+  CHECK(f.store->queues_of("a").size() == 2);
+  CHECK(f.store->queues_of("a").back()->folder() == own->folder());
 }
 
 TEST_CASE("changed settings get a newer queue, and the old one is read first") {

@@ -163,6 +163,7 @@ void StoredData::begin_load() {
 void StoredData::end_load() {
   const SerialLock ending(loads_mutex_);
   if (loads_ > 1) return void(--loads_);
+  has_loaded_ = true;
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
   loads_ = 0;  // This keeps a queue from starting to wait for a last step that it has missed.

@@ -89,6 +89,7 @@ class StoredData final : public LoadObserver {
   void end_load() override;
   bool stores_for_former_owner(std::string_view global_id) const override;
   bool is_loading() const { return loads_ > 0; }
+  bool has_loaded() const { return has_loaded_; }
   // A queue calls this with the names of its readers whenever it gets outputs.
   struct Keys {
     std::vector<std::string> former;
@@ -151,6 +152,7 @@ class StoredData final : public LoadObserver {
   std::atomic<uint64_t> orphans_ = 0;
   SerialMutex loads_mutex_;  // Is held while a load begins or ends.
   std::atomic<int> loads_ = 0;
+  std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
   // The folders of each family, and those of each block in former items. It is empty when they have
   // to be listed again.
