@@ -11,7 +11,7 @@ from conformlib import protowire, schemas, snappy  # The package contract has pu
 from peers import Alloy, eventually, free_port
 from simulated_disk import Disk
 from simulated_graph import STORAGE, block
-from stores import EXPORTER, FLAGS, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
+from stores import EXPORTER, FLAGS, SILENCE, SMALL_QUEUE, Client, StoreStory, endpoint, exporter, processor
 
 BATCH, SAMPLER = "otelcol.processor.batch", "otelcol.processor.tail_sampling"
 ATTRIBUTES = "otelcol.processor.attributes"
@@ -66,6 +66,26 @@ class ReturningLabels(StoreStory):
                     client.send(ITEMS)
                     self.reload(step)
                 self.check_arrivals({"hosted": client.acknowledged})
+
+
+class MovedEndpoints(StoreStory):
+    def test_a_backlog_goes_first_when_its_endpoint_moves_to_another_writer_in_two_steps(self):
+        client, self.backend.status = Client("samples"), SILENCE
+
+        def config(first, second):
+            writers = {"first": first, "second": second}
+            return client.receiver(*(f"{PROMETHEUS}.{label}" for label in writers)) + "".join(
+                block(PROMETHEUS, label, "".join(endpoint(PROMETHEUS, self.backend.url(site), f'name = "{site}"') for site in sites))
+                for label, sites in writers.items())
+        self.alloy = self.enter(Alloy(self.folder, config(["one", "moving"], ["two"])))
+        client.send(ITEMS)
+        eventually(lambda: ("moving", SILENCE) in self.backend.failures)
+        self.reload(config(["one"], ["two"]))
+        self.backend.own_status["moving"] = 200
+        self.reload(config(["one"], ["two", "moving"]))
+        client.send(ITEMS)
+        eventually(lambda: len(self.backend.taken["moving"]) >= 2 * ITEMS)
+        self.assertEqual(self.backend.taken["moving"], client.acknowledged)
 
 
 class Tenants(StoreStory):

@@ -296,7 +296,10 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
 void SignalQueue::open_log() {
   // The store may choose another log, and then this one takes no more records.
   const auto is_new = [log = log_](const auto& outlet) { return !log->has_reader(outlet.key); };
-  if (log_ && (queue_.has_undecided_backlog() || std::ranges::any_of(outlets_, is_new))) {
+  const bool has_newcomer = log_ && std::ranges::any_of(outlets_, is_new);
+  // A newcomer only reads the open batch here. Its backlog may be younger than this log.
+  if (has_newcomer) queue_.store()->close_logs();
+  if (has_newcomer || (log_ && queue_.has_undecided_backlog())) {
     for (const auto& outlet : outlets_) log_->add_reader(outlet.key);
     batcher_->close_all();
   }

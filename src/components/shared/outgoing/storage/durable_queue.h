@@ -115,7 +115,7 @@ class DurableQueue {
   // ended. The owner calls it now and then, while nobody changes the outputs.
   void finish_moves();
   // Sets aside what removed outputs haven't taken. The owner ends all partings after end_run().
-  enum class Partings : unsigned char { finished, all };
+  enum class Partings : unsigned char { finished, with_new_owner, all };
   void end_partings(Partings which);
   // Returns for each outlet the log that gets its new records, and makes these logs if necessary.
   std::vector<std::shared_ptr<queue::Log>> open_logs();

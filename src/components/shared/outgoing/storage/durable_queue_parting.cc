@@ -35,11 +35,16 @@ void DurableQueue::stop_held_partings() {
 }
 
 void DurableQueue::end_partings(Partings which) {
+  // The backlog has to reach a component that has got its destination before that sends anything.
+  const auto has_new_owner = [&](const Parting& parting) {
+    return which == Partings::with_new_owner && parting.has_begun &&
+           context_.stored->has_new_owner(place_, parting.key, StoredData::Among::all_items);
+  };
   std::vector<Parting> ended;
   {
     const MutexLock lock(mutex_);
     for (Parting& parting : std::exchange(partings_, {})) {
-      if (which == Partings::all) parting.run.request_stop();
+      if (which == Partings::all || has_new_owner(parting)) parting.run.request_stop();
       (parting.run.stop_requested() ? ended : partings_).push_back(std::move(parting));
     }
   }
@@ -56,7 +61,7 @@ std::vector<std::string> DurableQueue::end_partings_with_heirs(
   {
     const MutexLock lock(mutex_);
     for (Parting& parting : partings_) {
-      if (find_heirs({&parting.key, 1}, next, Inheritance::same_owner).front().empty())
+      if (find_heirs({&parting.key, 1}, next, Inheritance::same_destination).front().empty())
         others.push_back(parting.key);
       else
         parting.run.request_stop();
