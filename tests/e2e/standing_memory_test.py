@@ -1,5 +1,6 @@
 """Tests that what stays in memory for each target, file, result or series follows the memory limit."""
 import json
+import os
 import re
 import socket
 import tempfile
@@ -151,7 +152,7 @@ class StandingMemory(Story):
         for path in paths:
             path.write_text("old\n")
         config = (f'loki.source.file "f" {{\ntargets = [{{__path__ = "{self.folder}/PATTERN.log"}}]\ntail_from_end = true\n'
-                  'file_match { enabled = true }\nforward_to = [loki.write.w.receiver]\n}\n'
+                  'file_match {\nenabled = true\nignore_older_than = "1h"\n}\nforward_to = [loki.write.w.receiver]\n}\n'
                   f'loki.write "w" {{\nendpoint {{ url = "{sink.url}" }}\n}}\n')
         alloy = self.start(config.replace("PATTERN", "*"))
         eventually(lambda: "files wait, because memory is short" in alloy.log(), 60, "files to wait")
@@ -162,6 +163,10 @@ class StandingMemory(Story):
             last.write("new\n")
         paths[-1].rename(f"{paths[-1]}.1")
         paths[-1].write_text("newer\n")
+        # A file that has become quiet since it got a line hasn't gone.
+        with paths[20_000].open("a") as quiet:
+            quiet.write("quiet\n")
+        os.utime(paths[20_000], (1, 1))
         paths[-2].unlink()
         self.assertEqual(alloy.reload(config.replace("PATTERN", "?????"))[0], 200)
         eventually(lambda: re.search(r"have gone while they waited for memory.* count=1\b", alloy.log()), 60, "the loss")

@@ -187,7 +187,10 @@ void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
     const auto file = inspect(key.path);
     if (!file || Duration(file_time_now() - file->modified_ns) <= age_max) return false;
     if (!find_target(key)) {
-      if (has_unread_rest(key)) return false;
+      const auto waiting = waiting_.find(key.path);
+      if (has_unread_rest(key) ||
+          (waiting != waiting_.end() && file->size > waiting->second.file.size))
+        return false;
       if (options_.quiet != nullptr) options_.quiet->note(key.path, file->size);
       return true;
     }
