@@ -35,12 +35,12 @@ size_t bytes_for_item(const OutputLimits& limits, size_t encoded_bytes) {
   return std::max(share, limits.piece_bytes);
 }
 
-// A writer makes a whole text before it charges for it, and a text doubles its memory to grow.
+// This also ends a writer that forgets its budget. The others make a whole text before they charge
+// for it, and a text doubles its memory to grow.
 uint64_t ceiling_for(size_t bytes_max) {
   constexpr uint64_t decoding_bytes = 16 << 20;
-  return program_memory_limit() == 0
-             ? UINT64_MAX
-             : std::max<uint64_t>(program_memory_limit() / 2, 2 * bytes_max) + decoding_bytes;
+  const uint64_t share = bytes_of_share({.parts = 2, .bytes_max = 512 << 20});
+  return std::max<uint64_t>(share, 2 * bytes_max) + decoding_bytes;
 }
 
 }  // namespace

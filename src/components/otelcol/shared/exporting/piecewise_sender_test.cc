@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/memory/memory_ceiling.h"
 #include "components/otelcol/shared/testing/test_large_resource.h"
 
 namespace alloy::otelcol {
@@ -13,12 +14,14 @@ class CountingWriter final : public PieceWriter {
  public:
   Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken) override {
     CHECK(piece.items == otlp::count_items(piece.signal, piece.encoded));
+    MemoryCeiling::require(piece.items * uncharged_bytes);  // The allocator does this.
     const bool fits =
         budget.take(piece.encoded.contains("xxxxxxx") ? huge_bytes : piece.items * 1000);
     return send(piece, fits);
   }
 
   size_t postponed = 0;
+  size_t uncharged_bytes = 0;   // The writer takes this much more for each item.
   size_t huge_bytes = 1 << 20;  // A piece with a long resource grows to this size.
   size_t backend_items_max = SIZE_MAX;
   std::vector<size_t> sent;  // The numbers of items.
@@ -78,6 +81,12 @@ TEST_CASE_FIXTURE(Pieces, "a request that becomes too much is sent in pieces, ea
   CHECK(writer->sent == std::vector<size_t>{8, 7, 7, 8, 7});
   CHECK(left_out.taken_items == 30);
   CHECK(left_out.items == 0);
+}
+
+TEST_CASE_FIXTURE(Pieces, "a writer that forgets its budget gets smaller pieces too") {
+  writer->uncharged_bytes = 200 << 20;
+  CHECK_FALSE(attempt(records_of_large_resource(1, 8)));
+  CHECK(writer->sent == std::vector<size_t>{2, 2, 2, 2});
 }
 
 TEST_CASE_FIXTURE(Pieces, "a piece that is too large for the backend is halved again") {
