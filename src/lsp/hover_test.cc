@@ -67,9 +67,15 @@ TEST_CASE("every standard name is explained, and only those") {
     if (dot != std::string_view::npos)
       CHECK_MESSAGE(top->as_object()->find(path.substr(dot + 1)) != nullptr, path);
   }
-  for (const char* space : {"array", "constants", "convert", "encoding", "file", "string", "sys"}) {
-    for (const auto& member : find_standard(space)->as_object()->members()) {
-      const std::string path = fmt::format("{}.{}", space, member.key);
+  // The manual is made from the explanations, and the test "Texts" wants a case for each of them.
+  for (const std::string_view name : top_level_standard_names()) {
+    const Value& top = *find_standard(name);
+    if (!top.is_object()) {
+      CHECK_MESSAGE((is_deprecated_standard(name) || find_standard_name(name) != nullptr), name);
+      continue;
+    }
+    for (const auto& member : top.as_object()->members()) {
+      const std::string path = fmt::format("{}.{}", name, member.key);
       CHECK_MESSAGE(find_standard_name(path) != nullptr, path);
     }
   }

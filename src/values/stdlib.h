@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "values/value.h"
 
@@ -16,6 +17,7 @@ void set_standard_constants(StandardConstants constants);
 
 // Returns the value of a top-level name (a namespace or a function), or null.
 const Value* find_standard(std::string_view name);
+std::vector<std::string_view> top_level_standard_names();
 
 // Tells whether the top-level name is the old name of a function that is now in a namespace.
 bool is_deprecated_standard(std::string_view name);

@@ -24,6 +24,7 @@
 #include "components/otelcol/shared/exporting/output_budget.h"
 #include "components/otelcol/shared/processing/offer.h"
 #include "net/http/client/http_client.h"
+#include "schema/find_field.h"
 #include "services/identity.h"
 #include "signals/series.h"
 
@@ -251,7 +252,8 @@ void for_each_row(const TypeFilter& is_wanted, const ShapedArguments& arguments,
                   const auto& check) {
   size_t rows_used = 0;
   for (const ComponentType* type : built_in_components()) {
-    if (type->exports != &schema_of<otelcol::ConsumerExports> || !is_wanted(*type)) continue;
+    if (type->exports == nullptr || !find_field(*type->exports, nullptr, "input")) continue;
+    if (!is_wanted(*type)) continue;
     // One receiver declares an input that is always null, as in Grafana Alloy.
     if (type->name.contains(".receiver.")) continue;
     const auto [first, end] = arguments.equal_range(type->name.substr(type->name.rfind('.') + 1));

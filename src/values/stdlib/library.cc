@@ -196,12 +196,22 @@ Library make_library() {
   return library;
 }
 
+const Library& library() {
+  static const Library all = make_library();
+  return all;
+}
+
 }  // namespace
 
 const Value* find_standard(std::string_view name) {
-  static const Library library = make_library();
-  auto found = library.find(name);
-  return found == library.end() ? nullptr : &found->second;
+  auto found = library().find(name);
+  return found == library().end() ? nullptr : &found->second;
+}
+
+std::vector<std::string_view> top_level_standard_names() {
+  std::vector<std::string_view> names;
+  for (const auto& [name, value] : library()) names.push_back(name);
+  return names;
 }
 
 bool is_deprecated_standard(std::string_view name) {

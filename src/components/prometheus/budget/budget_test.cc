@@ -54,8 +54,11 @@ TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget lets no flood of buckets thr
   REQUIRE(update("max_series = 10").has_value());
   harness.start();
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+  std::string part;
+  SUBCASE("of a histogram") { part = "m_bucket,le="; }
+  SUBCASE("of a summary") { part = "m,quantile="; }
   for (int scrape = 0; scrape < 4; ++scrape, time_ms += 20'000) {
-    for (int i = 0; i < 500; ++i) REQUIRE(passing("m_bucket,le=" + std::to_string(i)) == "");
+    for (int i = 0; i < 500; ++i) REQUIRE(passing(part + std::to_string(i)) == "");
     CHECK(passing("h_count h_sum") == (scrape < 2 ? "" : "h_count h_sum"));
     pass(20s);
   }

@@ -36,8 +36,9 @@ class HarmedTransport final : public Transport, private SendObserver {
  private:
   void on_attempt(const queue::Record&, int, double) override {}
   void on_sent(const queue::Record&) override { is_bad_settled_ = true; }
-  void on_refused(const queue::Record& record, const Answer&) override {
+  void on_refused(const queue::Record& record, const Answer& answer) override {
     std::ofstream(refused_path, std::ios::app) << record.payload;
+    std::ofstream(refused_path + ".reason") << answer.error;
     after_refusal();
     is_bad_settled_ = true;
   }
@@ -120,6 +121,8 @@ TEST_CASE_FIXTURE(CrashFixture, "a record that crashes two starts is given up, a
   store({"before", "bad", "after"});
   CHECK(count_deaths([] { std::abort(); }) == 2);
   CHECK(refused() == "bad");
+  CHECK(read_file(folder + "/refused.reason") ==
+        "the program has ended twice while it worked on this request");
 }
 
 TEST_CASE_FIXTURE(CrashFixture,
