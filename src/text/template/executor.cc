@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/system/stack_room.h"
 #include "base/text.h"
 #include "text/parsing_cost.h"
 #include "text/template/growth.h"
@@ -133,6 +134,8 @@ bool Executor::is_beyond_limits() const {
 }
 
 bool Executor::run(const std::vector<Node>& nodes, const Value& dot) {
+  // The limits for nested calls and for the nested branches in each of them multiply.
+  if (is_stack_nearly_full()) return fail("exceeded maximum template depth");
   for (const Node& next : nodes) {
     if (!spend(1) || !node(next, dot)) return false;
     if (out_.size() > out_max) return fail("the text becomes too long");
@@ -379,8 +382,9 @@ bool Executor::fields(Value receiver, const std::vector<std::string>& names, siz
       std::vector<Value> values;
       std::vector<const Operand*> operands;
       if (i + 1 == names.size() && !arguments(rest, dot, final, values, operands)) return false;
-      return spend_on(values) && call_method(receiver, name, values, out, failure_) &&
-             (i + 1 == names.size() || fields(out, names, i + 1, rest, dot, final, out));
+      if (!spend_on(values) || !call_method(receiver, name, values, out, failure_)) return false;
+      if (i + 1 == names.size()) return true;
+      receiver = out;
     }
   }
   if (!names.empty() && (!rest.empty() || final != nullptr)) {

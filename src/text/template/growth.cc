@@ -9,9 +9,9 @@ namespace {
 
 // Depth costs the stack of whoever walks a value, and indentation when it is printed.
 constexpr size_t nesting_max = 100;
+constexpr size_t bytes_of_a_value = 16;
 
 void count(const Value& value, size_t depth, size_t enough, Extent& extent) {
-  constexpr size_t bytes_of_a_value = 16;
   constexpr size_t depth_max = 2000;
   if (depth > depth_max) extent.bytes = enough + 1;
   if (extent.bytes > enough) return;
@@ -92,6 +92,11 @@ size_t growth_of(const Function& function, Arguments in, size_t enough) {
     const int64_t blanks = std::clamp<int64_t>(in[0].as_integer().value, 0, 1 << 20);
     return count_matches(text(1), "\n") * static_cast<size_t>(blanks);
   }
+  // These compare each element with each argument, which costs like a copy of it.
+  if ((name == "without" || name == "mustWithout") && in[0].is_list())
+    return in[0].as_list().size() * (in.size() - 1) * bytes_of_a_value;
+  if ((name == "pick" || name == "omit") && in[0].kind() == Kind::map)
+    return in[0].as_map().size() * (in.size() - 1) * bytes_of_a_value;
   if (name == "printf" && !in.empty() && in[0].is_text())
     return growth_of_format(text(0), in.subspan(1), enough);
   return 0;

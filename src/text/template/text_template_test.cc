@@ -189,6 +189,29 @@ TEST_CASE("templates that never end are stopped") {
   CHECK(made("{{ nil | default 1 }}") == "failed: nil is not a command");
 }
 
+TEST_CASE("no template overflows the stack") {
+  const auto times = [](int count, std::string_view text) {
+    std::string all;
+    while (count-- > 0) all += text;
+    return all;
+  };
+  CHECK(made("{{define `a`}}" + times(200, "{{if 1}}") + "{{template `a`}}" +
+             times(201, "{{end}}") + "{{template `a`}}") ==
+        "failed: exceeded maximum template depth");
+  CHECK(made("{{ $x := now" + times(200'000, ".UTC") + " }}done") == "done");
+  CHECK(made("{{$t := dict}}{{range 100}}{{$t = dict `a` $t}}{{end}}{{$r := dict}}{{$c := $r}}"
+             "{{range 1500}}{{$c = (set $c `a` (deepCopy $t))" +
+             times(101, ".a") + "}}{{end}}done") == "done");
+}
+
+TEST_CASE("a template pays for each comparison of an element with an argument") {
+  std::string arguments;
+  for (int i = 0; i < 1000; ++i) arguments += " -1";
+  CHECK(made("{{ without (until 100000)" + arguments + " | len }}") ==
+        "failed: the template takes too long");
+  CHECK(made("{{ without (until 100000) 1 2 3 | len }}") == "99997");
+}
+
 TEST_CASE("a loop pays for the members of a map that it uses, not for all of them each time") {
   const std::string filled =
       "{{ $d := dict }}{{ range 10000 }}{{ $_ := set $d (toString .) 1 }}{{ end }}";

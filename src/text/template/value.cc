@@ -4,13 +4,34 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <list>
 
 #include "base/formats/float_text.h"
+#include "base/system/stack_room.h"
 #include "base/text.h"
 #include "text/number_text.h"
 
 namespace alloy::go_template {
 namespace {
+
+// `set` can nest maps deeper than the stack reaches. The outermost map frees the rest of those.
+struct DeepMap : Map {
+  explicit DeepMap(Map members) : Map(std::move(members)) {}
+  DeepMap(const DeepMap&) = delete;
+  DeepMap& operator=(const DeepMap&) = delete;
+  ~DeepMap() {
+    thread_local std::list<Map>* postponed = nullptr;
+    if (postponed != nullptr) {
+      if (is_stack_nearly_full()) postponed->emplace_back().swap(*this);
+      return;
+    }
+    std::list<Map> rest;
+    postponed = &rest;
+    clear();
+    for (Map& map : rest) map.clear();
+    postponed = nullptr;
+  }
+};
 
 std::string_view integer_type_name(IntegerType type) {
   constexpr std::string_view names[] = {"int", "int64", "uint32", "int32"};
@@ -18,6 +39,10 @@ std::string_view integer_type_name(IntegerType type) {
 }
 
 }  // namespace
+
+Value Value::map(Map members, std::string_view type) {
+  return Value(Content(MapValue{std::make_shared<DeepMap>(std::move(members)), type}));
+}
 
 Value Value::texts(const std::vector<std::string>& elements) {
   List list;

@@ -90,9 +90,7 @@ class Value {
     return Value(Content(ListValue{std::make_shared<List>(std::move(elements)), type}));
   }
   static Value texts(const std::vector<std::string>& elements);
-  static Value map(Map members, std::string_view type = "map[string]interface {}") {
-    return Value(Content(MapValue{std::make_shared<Map>(std::move(members)), type}));
-  }
+  static Value map(Map members, std::string_view type = "map[string]interface {}");
   static Value data(const Data& data) { return Value(Content(&data)); }
   static Value time(ZonedTime value) { return Value(Content(std::move(value))); }
   static Value duration(Duration value) { return Value(Content(value)); }
