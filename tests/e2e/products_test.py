@@ -14,7 +14,7 @@ import unittest
 
 from kubernetes_api import KubernetesApi
 from lsp_test import Editor
-from peers import Alloy, Story, eventually
+from peers import Alloy, Story, eventually, http
 from scraping_receivers_test import Engine, ReceiverStory
 
 MIB = 1 << 20
@@ -98,6 +98,28 @@ class Answers(ReceiverStory):
             reader.read()
         self.collect_once("redis", talk)
         self.wait_for_health("unhealthy", "the answer to INFO is larger than 16 MiB")
+
+    def test_an_answer_of_mongodb_with_countless_levels(self):
+        def document(*members):
+            return struct.pack("<i", sum(map(len, members)) + 5) + b"".join(members) + b"\0"
+        levels, fine = 100_000, b"\x10ok\0" + struct.pack("<i", 1)
+        deep = b"".join(struct.pack("<i", 5 + 8 * level) + b"\x03a\0" for level in range(levels, 0, -1)) + document() + bytes(levels)
+        greeting = document(fine, b"\x08ismaster\0\1", b"\x10maxWireVersion\0" + struct.pack("<i", 13))
+
+        class Handler(socketserver.StreamRequestHandler):
+            def handle(self):
+                while head := self.rfile.read(16):
+                    size, request, _, operation = struct.unpack("<4i", head)
+                    self.rfile.read(size - 16)
+                    is_greeting = operation == 2004
+                    reply = bytes(16) + struct.pack("<i", 1) + greeting if is_greeting else bytes(5) + document(fine, b"\x03a\0" + deep)
+                    self.wfile.write(struct.pack("<4i", 16 + len(reply), 1, request, 1 if is_greeting else operation) + reply)
+        server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler)
+        server.daemon_threads = True
+        self.serve(server)
+        alloy = self.enter(Alloy(self.folder, f'prometheus.exporter.mongodb "m" {{ mongodb_uri = "mongodb://127.0.0.1:{server.server_address[1]}" }}'))
+        http(alloy.url("/api/v0/component/prometheus.exporter.mongodb.m/metrics"))
+        eventually(lambda: "nested more than 200 levels" in alloy.log())
 
     def collect_containers(self, count, hostname_bytes):
         about = json.dumps({"Config": {"Hostname": "h" * hostname_bytes}}).encode()

@@ -96,6 +96,27 @@ TEST_CASE("database_observability tells the plans of many schemas with one conne
   CHECK(open == 1);
 }
 
+TEST_CASE("database_observability.mysql refuses a plan with countless joins") {
+  using namespace database_observability;
+  std::string plan = R"({"query_block":{"nested_loop":[)";
+  for (int i = 0; i < 2000; ++i) plan += R"({"table":{"table_name":"t","access_type":"ALL"}},)";
+  const std::map<std::string, sql::Rows> answers = {
+      {"query_sample_text", {{"s", "d", "q", "seen"}, {"a", "1", "SELECT 1", "0"}}},
+      {"EXPLAIN", {{"EXPLAIN"}, {plan + "{}]}}"}}}};
+  Server server(answers);
+  std::vector<Entry> entries;
+  const database_observability::Server identity;
+  const auto connect = [&](const std::string&) -> Result<std::unique_ptr<sql::Connection>> {
+    return std::make_unique<Server>(answers);
+  };
+  Round round{.connection = server, .server = identity, .connect = connect, .out = entries};
+  const auto plans = database_observability::mysql::make_explain_plans({});
+  REQUIRE(plans->collect(round));
+  Metrics metrics;
+  plans->add_metrics(metrics);
+  CHECK(metrics.write().contains("{reason=\"query denylisted\"} 1\n"));
+}
+
 TEST_CASE("database_observability counts statements without a plan by reason") {
   using namespace database_observability;
   PlanTeller plans({.name = "MySQL", .lasting_problems = {}}, 1);

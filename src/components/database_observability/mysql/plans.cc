@@ -13,8 +13,10 @@ namespace alloy::database_observability::mysql {
 namespace {
 
 constexpr std::string_view unknown_plan = "unknown form of a plan";
+// Each join makes the tree one level deeper. MySQL joins at most 61 tables in one block.
+constexpr size_t joins_max = 1000;
 
-Result<PlanNode> read_block(JsonNode block);
+Result<PlanNode> read_block(JsonNode block, size_t& joins);
 
 PlanNode wrap(std::string operation, PlanNode inner) {
   PlanNode node{.operation = std::move(operation)};
@@ -22,7 +24,7 @@ PlanNode wrap(std::string operation, PlanNode inner) {
   return node;
 }
 
-Result<PlanNode> read_table(JsonNode table) {
+Result<PlanNode> read_table(JsonNode table, size_t& joins) {
   if (!table["table_name"] || !table["access_type"]) return fail(std::string(unknown_plan));
   PlanNode node{.operation = "Table Scan",
                 .rows = static_cast<double>(table["rows_produced_per_join"].integer()),
@@ -34,26 +36,27 @@ Result<PlanNode> read_table(JsonNode table) {
   if (table["using_join_buffer"].text() == "hash join") node.join_algorithm = "hash";
   if (const JsonNode source = table["materialized_from_subquery"]) {
     if (!source["query_block"]) return fail(std::string(unknown_plan));
-    TRY(PlanNode inner, read_block(source["query_block"]));
+    TRY(PlanNode inner, read_block(source["query_block"], joins));
     node.children.push_back(wrap("Materialized Subquery", std::move(inner)));
   }
   for (const JsonNode& part : table["attached_subqueries"].elements())
-    if (auto inner = read_block(part["query_block"]); inner && part["query_block"])
+    if (auto inner = read_block(part["query_block"], joins); inner && part["query_block"])
       node.children.push_back(wrap("Attached Subquery", *std::move(inner)));
   return node;
 }
 
 // Each join has what was joined before as its first child.
-PlanNode read_joins(JsonNode tables) {
+PlanNode read_joins(JsonNode tables, size_t& joins) {
   std::optional<PlanNode> joined;
   for (const JsonNode& part : tables.elements()) {
     if (!part["table"]) continue;
-    auto table = read_table(part["table"]);
+    auto table = read_table(part["table"], joins);
     if (!table) continue;
     if (!joined) {
       joined = *std::move(table);
       continue;
     }
+    if (++joins > joins_max) break;
     const bool is_hash = !table->join_algorithm.empty();
     PlanNode join{.operation = is_hash ? "Hash Join" : "Nested Loop Join",
                   .join_algorithm = is_hash ? "hash" : "nested_loop"};
@@ -68,22 +71,22 @@ PlanNode read_joins(JsonNode tables) {
   return node;
 }
 
-Result<PlanNode> read_block(JsonNode block) {
-  if (const JsonNode table = block["table"]) return read_table(table);
-  if (const JsonNode tables = block["nested_loop"]) return read_joins(tables);
+Result<PlanNode> read_block(JsonNode block, size_t& joins) {
+  if (const JsonNode table = block["table"]) return read_table(table, joins);
+  if (const JsonNode tables = block["nested_loop"]) return read_joins(tables, joins);
   constexpr std::array<std::pair<std::string_view, std::string_view>, 3> operations = {
       {{"grouping_operation", "Grouping Operation"},
        {"ordering_operation", "Ordering Operation"},
        {"duplicates_removal", "Duplicates Removal"}}};
   for (const auto& [key, name] : operations) {
     if (!block[key]) continue;
-    TRY(PlanNode inner, read_block(block[key]));
+    TRY(PlanNode inner, read_block(block[key], joins));
     return wrap(std::string(name), std::move(inner));
   }
   if (const JsonNode united = block["union_result"]) {
     PlanNode node{.operation = "Union"};
     for (const JsonNode& part : united["query_specifications"].elements())
-      if (auto inner = read_block(part["query_block"]); inner && part["query_block"])
+      if (auto inner = read_block(part["query_block"], joins); inner && part["query_block"])
         node.children.push_back(*std::move(inner));
     return node;
   }
@@ -140,7 +143,9 @@ class ExplainPlans final : public Collector {
     const JsonNode block = document.root()["query_block"];
     if (!block) return fail(std::string(unknown_plan));
     if (block["message"].text().contains("no matching row in const table")) return fail("no row");
-    return read_block(block);
+    size_t joins = 0;
+    auto plan = read_block(block, joins);
+    return joins > joins_max ? fail(std::string(unknown_plan)) : std::move(plan);
   }
 
   const Arguments arguments_;

@@ -30,6 +30,17 @@ TEST_CASE("discovery.nerve makes targets of a tree's nodes, and follows changes"
         "zk: server list must not be empty");
 }
 
+TEST_CASE("discovery.nerve refuses a tree whose children repeat a long path") {
+  const std::string parent = "/n/" + std::string(1 << 20, 'x');
+  FakeZookeeper server({{"/n", ""}, {parent, ""}});
+  server.add_empty_children(parent, 300);
+  ComponentHarness harness(discovery_nerve);
+  REQUIRE(
+      harness.update(fmt::format("servers = [\"127.0.0.1:{}\"]\npaths = [\"/n\"]", server.port())));
+  harness.start();
+  CHECK(harness.wait_until([&] { return harness.health().message.contains("too much memory"); }));
+}
+
 TEST_CASE("broken messages of ZooKeeper are refused") {
   using namespace zookeeper;
   CHECK_FALSE(parse_reply("short"));

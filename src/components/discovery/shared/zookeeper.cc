@@ -10,6 +10,7 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/write.hpp>
 
+#include "base/memory/memory_share.h"
 #include "components/discovery/shared/zookeeper_messages.h"
 #include "net/socket/dns.h"
 
@@ -23,6 +24,10 @@ using namespace zookeeper;
 constexpr Duration reconnect_pause = 1s;
 constexpr std::string_view usual_port = "2181";
 constexpr size_t nodes_max = 1'000'000;
+// Each node repeats the path of its parent, which the server names only once.
+constexpr size_t paths_bytes_max = 256 << 20;
+// The server answers one request at a time, and only adds short notifications.
+constexpr size_t inbox_bytes_max = 4 * size_t{message_size_max};
 
 // One connection: a task of its own reads, everything else is on the same strand.
 class Connection {
@@ -48,6 +53,7 @@ class Connection {
     }
     std::string message = std::move(inbox_.front());
     inbox_.pop_front();
+    inbox_bytes_ -= sizeof(message) + message.size();
     co_return message;
   }
   Task<Result<>> send(std::string frame) {
@@ -80,13 +86,19 @@ class Connection {
       co_await asio::async_read(socket_, asio::buffer(message),
                                 asio::redirect_error(asio::use_awaitable, error));
       if (error) co_return fail("reading from ZooKeeper: " + error.message());
+      inbox_bytes_ += sizeof(message) + message.size();
       inbox_.push_back(std::move(message));
+      if (inbox_bytes_ > inbox_bytes_max) {
+        socket_.close(error);  // This ends a write that the server doesn't read.
+        co_return fail("ZooKeeper sends more than it was asked for");
+      }
       arrived_.notify();
     }
   }
 
   tcp::socket socket_;
   std::deque<std::string> inbox_;
+  size_t inbox_bytes_ = 0;
   std::string problem_;
   Event arrived_;
   TaskGroup reading_;
@@ -201,6 +213,7 @@ Task<Result<std::optional<std::string>>> Zookeeper::ask(Connection* connection, 
 Task<Result<>> Zookeeper::look(Connection* connection, TargetSink* sink, StopToken stop) {
   std::vector<TargetGroup> groups;
   std::deque<std::string> paths(options_.paths.begin(), options_.paths.end());
+  uint64_t bytes_left = bytes_of_share({.parts = 2, .bytes_max = paths_bytes_max});
   for (size_t seen = 1; !paths.empty(); ++seen) {
     const std::string path = std::move(paths.front());
     paths.pop_front();
@@ -217,8 +230,12 @@ Task<Result<>> Zookeeper::look(Connection* connection, TargetSink* sink, StopTok
     CO_TRY(const auto names, parse_children(*list));
     if (seen + paths.size() + names.size() > nodes_max)
       co_return fail("the paths have more than 1,000,000 nodes");
-    for (const std::string& name : names)
+    for (const std::string& name : names) {
+      if (path.size() + name.size() > bytes_left)
+        co_return fail("the paths of the nodes take too much memory");
+      bytes_left -= path.size() + name.size();
       paths.push_back(path.ends_with('/') ? path + name : path + "/" + name);
+    }
   }
   sink->replace(std::move(groups));
   sink->report({});

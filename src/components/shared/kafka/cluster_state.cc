@@ -248,7 +248,8 @@ Result<> Reader::read_groups(ClusterState& state) {
       const auto& member = info.members[k];
       group.assigned.merge(
           read_assignment({static_cast<const char*>(member.member_assignment),
-                           static_cast<size_t>(std::max(member.member_assignment_size, 0))}));
+                           static_cast<size_t>(std::max(member.member_assignment_size, 0))},
+                          state));
     }
   }
   kafka.group_list_destroy(groups);
@@ -321,7 +322,7 @@ class Bytes {
 
 }  // namespace
 
-std::set<PartitionKey> read_assignment(std::string_view bytes) {
+std::set<PartitionKey> read_assignment(std::string_view bytes, const ClusterState& cluster) {
   std::set<PartitionKey> assigned;
   Bytes reader(bytes);
   if (!reader.number<int16_t>()) return assigned;  // Skips the version.
@@ -330,10 +331,12 @@ std::set<PartitionKey> read_assignment(std::string_view bytes) {
     const auto topic = reader.text();
     const auto partitions = topic ? reader.number<int32_t>() : std::nullopt;
     if (!partitions) return assigned;
+    PartitionKey key(*topic, 0);
     for (int32_t k = 0; k < *partitions; ++k) {
       const auto partition = reader.number<int32_t>();
       if (!partition) return assigned;
-      assigned.emplace(*topic, *partition);
+      key.second = *partition;
+      if (cluster.partitions.contains(key)) assigned.insert(key);
     }
   }
   return assigned;

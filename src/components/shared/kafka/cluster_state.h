@@ -74,7 +74,8 @@ Task<Result<>> reach_any_broker(std::vector<std::string> addresses, AnyExecutor 
 // This call blocks, so it needs a thread of its own.
 Result<ClusterState> read_cluster(const ReadOptions& options);
 
-// Parses the partitions of a group's member in the encoding of Kafka's consumers.
-std::set<PartitionKey> read_assignment(std::string_view bytes);
+// Parses the partitions of a group's member in the encoding of Kafka's consumers. Any client can
+// write these bytes, so only the partitions that the cluster has are kept.
+std::set<PartitionKey> read_assignment(std::string_view bytes, const ClusterState& cluster);
 
 }  // namespace alloy::kafka

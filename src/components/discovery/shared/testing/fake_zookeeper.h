@@ -53,6 +53,11 @@ class FakeZookeeper {
     nodes_[path] = data;
     has_changed_ = true;
   }
+  // These children are only listed, and don't exist.
+  void add_empty_children(const std::string& path, int count) {
+    const MutexLock lock(mutex_);
+    empty_children_[path] = count;
+  }
 
  private:
   void serve() {
@@ -93,7 +98,8 @@ class FakeZookeeper {
       reply += number(0, 4) + text(found->second) + std::string(68, '\0');
     } else {
       std::string names;
-      int count = 0;
+      int count = empty_children_[path];
+      for (int i = 0; i < count; ++i) names += text(std::to_string(i));
       for (const auto& [other, data] : nodes_) {
         if (!other.starts_with(path + "/") || other.find('/', path.size() + 1) != std::string::npos)
           continue;
@@ -107,6 +113,7 @@ class FakeZookeeper {
 
   mutable Mutex mutex_;
   std::map<std::string, std::string> nodes_ GUARDED_BY(mutex_);
+  std::map<std::string, int> empty_children_ GUARDED_BY(mutex_);
   int pings_ GUARDED_BY(mutex_) = 0;
   bool has_changed_ GUARDED_BY(mutex_) = false;
   const int32_t granted_ms_;

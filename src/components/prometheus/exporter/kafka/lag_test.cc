@@ -40,10 +40,14 @@ TEST_CASE("prometheus.exporter.kafka forgets the offsets of topics that are gone
 TEST_CASE("prometheus.exporter.kafka reads what members of a group were given") {
   using namespace std::string_literals;
   const std::string bytes = "\0\1\0\0\0\1\0\6orders\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0"s;
-  CHECK(kafka::read_assignment(bytes) == std::set<PartitionKey>{{"orders", 0}, {"orders", 3}});
-  CHECK(kafka::read_assignment(std::string_view(bytes).substr(0, 24)).size() == 1);
-  CHECK(kafka::read_assignment("").empty());
-  CHECK(kafka::read_assignment("\0\1\x7f\xff\xff\xff\xff\xff"s).empty());
+  kafka::ClusterState cluster{.partitions = {{{"orders", 0}, {}}, {{"orders", 3}, {}}}};
+  const auto read = [&](std::string_view text) { return kafka::read_assignment(text, cluster); };
+  CHECK(read(bytes) == std::set<PartitionKey>{{"orders", 0}, {"orders", 3}});
+  CHECK(read(std::string_view(bytes).substr(0, 24)).size() == 1);
+  CHECK(read("").empty());
+  CHECK(read("\0\1\x7f\xff\xff\xff\xff\xff"s).empty());
+  cluster.partitions.erase({"orders", 0});
+  CHECK(read(bytes) == std::set<PartitionKey>{{"orders", 3}});
 }
 
 }  // namespace

@@ -71,9 +71,12 @@ const Library& library() {
   return loaded;
 }
 
-Document read_document(const uint8_t* data, size_t size, Document::Kind kind);
+// MongoDB itself stores no document with more than 180 levels.
+constexpr int levels_max = 200;
 
-Document read_value(const bson_iter_t& at) {
+Result<Document> read_document(std::span<const uint8_t> bytes, Document::Kind kind, int level);
+
+Result<Document> read_value(const bson_iter_t& at, int level) {
   const Library& lib = library();
   Document value;
   uint32_t size = 0;
@@ -116,23 +119,28 @@ Document read_value(const bson_iter_t& at) {
     }
     case BSON_TYPE_DOCUMENT:
       lib.get_document(&at, &size, &data);
-      return read_document(data, size, Document::Kind::object);
+      return read_document({data, size}, Document::Kind::object, level + 1);
     case BSON_TYPE_ARRAY:
       lib.get_array(&at, &size, &data);
-      return read_document(data, size, Document::Kind::array);
+      return read_document({data, size}, Document::Kind::array, level + 1);
     default:
       break;
   }
   return value;
 }
 
-Document read_document(const uint8_t* data, size_t size, Document::Kind kind) {
+Result<Document> read_document(std::span<const uint8_t> bytes, Document::Kind kind, int level) {
+  if (level > levels_max)
+    return fail(fmt::format("the answer is nested more than {} levels deep", levels_max));
   const Library& lib = library();
   Document document;
   document.kind = kind;
   bson_iter_t at;
-  if (!lib.iterate(&at, data, size)) return document;
-  while (lib.next(&at)) document.members.emplace_back(lib.get_key(&at), read_value(at));
+  if (!lib.iterate(&at, bytes.data(), bytes.size())) return document;
+  while (lib.next(&at)) {
+    TRY(Document value, read_value(at, level));
+    document.members.emplace_back(lib.get_key(&at), std::move(value));
+  }
   return document;
 }
 
@@ -180,7 +188,7 @@ Result<Document> LibraryClient::run(const std::string& database, const std::stri
   bson_t reply;
   const bool is_good = lib.command(client_, database.c_str(), asked, nullptr, &reply, &error);
   lib.destroy(asked);
-  Document document = read_document(lib.raw(&reply), reply.len, Document::Kind::object);
+  auto document = read_document({lib.raw(&reply), reply.len}, Document::Kind::object, 1);
   lib.destroy(&reply);
   const bool is_refused = error.domain == MONGOC_ERROR_SERVER;
   if (!is_good) return fail(error.message, is_refused ? ErrorKind::invalid : ErrorKind::failed);
