@@ -42,6 +42,7 @@ class Path final : public Expression {
   bool has(Context& context, const Value& value) const;
   // Tells whether reading the field returns exactly what was written to it.
   bool is_plain() const { return !keys_.empty() && !field_.get_key && !field_.set_key; }
+  size_t keys_count() const { return keys_.size(); }
   // Makes maps and lists on the way to the last key. Copies the value.
   Result<> set(Context& context, const Value& value) const;
   // The same value as evaluate(), to be changed in place: what is around it counts as changed.

@@ -178,6 +178,7 @@ bool Path::has(Context& context, const Value& value) const {
 Result<> Path::set(Context& context, const Value& value) const {
   if (keys_.empty()) {
     if (field_.set == nullptr) return fail(fmt::format("{} is read only", field_.name));
+    if (value.is(ValueKind::any)) TRY(otlp::check_depth(value.any(), 0));
     if (context.keys != nullptr && value.is(AnyKind::map)) context.keys->forget();
     return field_.set(context, value);
   }

@@ -250,6 +250,19 @@ TEST_CASE("ottl: a set that fails leaves no trace, and a time gives a new key an
   CHECK(outcome.attributes == R"({}{"n":0,"t":null}{"n":1,"t":null})");
 }
 
+TEST_CASE("ottl: no editor nests a value deeper than it can be decoded") {
+  const auto deep = [](std::string_view inside) {
+    return std::string(120, '[') + std::string(inside) + std::string(120, ']');
+  };
+  for (const std::string& second :
+       {"set(body, " + deep("body") + ")", "append(body, " + deep("body") + ")",
+        R"(merge_maps(attributes, {"a": )" + deep("body") + R"(}, "upsert"))"}) {
+    const Source source{.context = Level::log,
+                        .statements = {"set(body, " + deep("1") + ")", second}};
+    CHECK(run(source, ErrorMode::propagate).error.contains("nested more than 200 levels"));
+  }
+}
+
 // The names and units of the metrics that there are after the statements, in the order of the
 // visit, or the error. At first there is one, "h", with these points.
 std::string metrics_after(const std::vector<otlp::HistogramDataPoint>& points,

@@ -175,7 +175,7 @@ Result<std::string> Parser::quoted() {
   else
     take("'");
   size_t end = rest_.find(is_long ? "'''" : "'");
-  if (end == std::string_view::npos || (!is_long && rest_.find('\n') < end)) {
+  if (end == std::string_view::npos || (!is_long && rest_.substr(0, end).contains('\n'))) {
     return error("a text that doesn't end");
   }
   // Up to two quotes may stand before the three that end it.

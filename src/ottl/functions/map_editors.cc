@@ -6,6 +6,7 @@
 
 #include "ottl/function.h"
 #include "signals/otlp/attributes_filler.h"
+#include "signals/otlp/value_depth.h"
 #include "text/evaluation_budget.h"
 
 namespace alloy::ottl {
@@ -43,6 +44,7 @@ Result<Value> append(const Call& call, Context& context) {
     if (!each.is(ValueKind::any)) {
       return fail(fmt::format("a {} can't be in a list", type_name(each)));
     }
+    TRY(otlp::check_depth(each.any(), call.path(0).keys_count() + 1));
     list.as_array().push_back(context.scratch, each.any().deep_copy(context.scratch));
   }
   if (!target.is(AnyKind::array)) TRY(call.path(0).set(context, list));
@@ -236,6 +238,7 @@ Result<Value> merge_maps(const Call& call, Context& context) {
   for (const otlp::KeyValue& pair : *source) {
     const bool is_known = into.find(pair.key) != nullptr;
     if (is_known ? strategy == "insert" : strategy == "update") continue;
+    TRY(otlp::check_depth(pair.value, call.path(0).keys_count() + 1));
     into.set(pair.key, pair.value.deep_copy(context.scratch));
     is_changed = true;
   }

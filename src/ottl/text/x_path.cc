@@ -92,7 +92,7 @@ std::optional<XPath::Reach> reach_of(std::string_view before, std::string_view r
   const std::string_view name(rest.begin(), std::ranges::find_if(rest, [](char c) {
                                 return c == ':' || !is_of_xml_name(c);
                               }));
-  if (!trim(rest.substr(name.size())).starts_with("::")) return std::nullopt;
+  if (name.empty() || !trim(rest.substr(name.size())).starts_with("::")) return std::nullopt;
   if (name == "following" || name == "preceding") return all;
   if (name.ends_with("-sibling") || (name == "parent" && predicates > 0)) return siblings;
   if (name.starts_with("descendant") || name.starts_with("ancestor")) return depth;

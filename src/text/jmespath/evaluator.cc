@@ -48,13 +48,16 @@ bool Evaluator::charge(size_t bytes) {
 }
 
 // Values share their parts, which count each time that they occur.
-bool Evaluator::charge(const JsonValue& read) {
+bool Evaluator::charge(const JsonValue& read, int level) {
+  // A document has 5,000 levels at most, but each step of a pipe can add hundreds.
+  constexpr int levels_max = 6000;
+  if (level > levels_max) return fail("the expression nests its result too deeply");
   if (!charge(sizeof read + (read.is_text() ? read.as_text().size() : 0))) return false;
   if (read.is_array())
     return std::ranges::all_of(read.as_array(),
-                               [this](const JsonValue& each) { return charge(each); });
-  return !read.is_object() || std::ranges::all_of(read.as_object(), [this](const JsonMember& each) {
-    return charge(each.name.size()) && charge(each.value);
+                               [&](const JsonValue& each) { return charge(each, level + 1); });
+  return !read.is_object() || std::ranges::all_of(read.as_object(), [&](const JsonMember& each) {
+    return charge(each.name.size()) && charge(each.value, level + 1);
   });
 }
 

@@ -33,7 +33,7 @@ class Evaluator {
   // These fail once a search has made and read too much, and from then on. Call them before the
   // work.
   bool charge(size_t bytes);
-  bool charge(const JsonValue& read);
+  bool charge(const JsonValue& read, int level = 0);
 
   Scratch& scratch() { return scratch_; }
   JsonValue keep_text(std::string_view text) { return JsonValue::text(scratch_.keep(text)); }

@@ -20,6 +20,27 @@ std::string found(std::string_view expression) {
   return result ? to_json(*result) : "error: " + result.error().message();
 }
 
+TEST_CASE("a pipe can't nest its result without limit") {
+  const std::string step = std::string(400, '[') + "@" + std::string(400, ']');
+  std::string pipe = step;
+  for (int i = 0; i < 100; ++i) pipe += "|" + step;
+  CHECK(found(pipe) == "error: the expression nests its result too deeply");
+}
+
+TEST_CASE("large objects are equal in any order, but not with another member") {
+  const auto object = [](int first, int step) {
+    std::string text;
+    for (int i = 0; i < 200'000; ++i) text += ",\"" + std::to_string(first + i * step) + "\":1";
+    return "{" + text.substr(1) + "}";
+  };
+  const std::string text =
+      "[" + object(0, 1) + "," + object(199'999, -1) + "," + object(1, 1) + "]";
+  Scratch scratch;
+  const auto objects = parse_json(text, scratch)->as_array();
+  CHECK(objects[0] == objects[1]);
+  CHECK(objects[0] != objects[2]);
+}
+
 TEST_CASE("functions of one number keep the digits of a long integer") {
   for (const char* expression :
        {"abs(`-9007199254740993`)", "abs(`9007199254740993`)", "ceil(`9007199254740993`)",

@@ -2,6 +2,7 @@
 #include "text/json/json_value.h"
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "base/text.h"
@@ -37,9 +38,14 @@ bool operator==(const JsonValue& left, const JsonValue& right) {
       break;
   }
   if (left.as_object().size() != right.as_object().size()) return false;
+  // A search of all names for each one would take minutes for a large object.
+  constexpr size_t searched_max = 64;
+  std::map<std::string_view, const JsonValue*> index;
+  if (right.as_object().size() > searched_max)
+    for (const JsonMember& member : right.as_object()) index.emplace(member.name, &member.value);
   return std::ranges::all_of(left.as_object(), [&](const JsonMember& member) {
-    const JsonValue* other = right.find(member.name);
-    return other != nullptr && *other == member.value;
+    const JsonValue* other = index.empty() ? right.find(member.name) : index[member.name];
+    return other != nullptr && member.value == *other;
   });
 }
 

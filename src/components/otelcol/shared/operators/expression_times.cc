@@ -183,7 +183,7 @@ Result<AnyValue> time_after_days(Values values, Scope& scope) {
   std::array<int64_t, 3> counts{};
   for (size_t i = 0; i < counts.size(); ++i) {
     TRY(counts[i], read_integer(values[i + 1]));
-    if (std::abs(counts[i]) > count_max) return fail("the date is out of range");
+    if (counts[i] < -count_max || counts[i] > count_max) return fail("the date is out of range");
   }
   const CivilTime time = civil_time_of(moment);
   const int64_t months = time.date.month - 1 + counts[1];
