@@ -28,8 +28,10 @@ std::optional<std::string> text_attribute(const StatementPlace& block, std::stri
 
 bool is_local_value(const StatementPlace& place) {
   const OutlineStatement& statement = place.statement();
-  return statement.kind == OutlineStatement::Kind::attribute && statement.parent != no_statement &&
-         place.text->outline.statements[statement.parent].id() == "locals";
+  if (statement.kind != OutlineStatement::Kind::attribute || statement.parent == no_statement)
+    return false;
+  const OutlineStatement& block = place.text->outline.statements[statement.parent];
+  return block.name == "locals" && !block.has_label;
 }
 
 std::vector<std::string_view> path_of(const OpenText& text, const NameUse& use) {
@@ -67,6 +69,7 @@ void Names::add(const TextPointer& text) {
   std::vector<Modules>& modules = by_text_[text->uri];
   const auto& statements = text->outline.statements;
   modules.resize(statements.size());
+  std::map<size_t, size_t> opened;  // The key is the statement that the module belongs to.
   for (size_t i = 0; i < statements.size(); ++i) {
     const OutlineStatement& statement = statements[i];
     const StatementPlace place{text, i};
@@ -80,7 +83,13 @@ void Names::add(const TextPointer& text) {
     // A template is no direct part of a module, but its foreach is.
     const bool is_template = statement.name == "template" && !is_outermost &&
                              statements[statement.parent].name == "foreach";
-    if (is_direct || is_template) modules[i].inside = open_module(place, modules[i].around);
+    if (is_direct || is_template) {
+      // All templates of one foreach are one module.
+      const auto [known, is_new] = opened.try_emplace(is_template ? statement.parent : i);
+      if (is_new || known->second == no_module)
+        known->second = open_module(place, modules[i].around);
+      modules[i].inside = known->second;
+    }
     if (!is_direct) continue;
     Module& module = modules_[modules[i].around];
     if (statement.id() != "locals") module.blocks.emplace(statement.id(), place);
@@ -110,8 +119,9 @@ size_t Names::module_at(const TextPointer& text, size_t offset) const {
 
 std::optional<Names::Found> Names::find(size_t module,
                                         std::span<const std::string_view> path) const {
+  constexpr size_t id_names_max = 8;  // No block that loads has more than five names.
   std::string id;
-  for (size_t names = 1; names <= path.size(); ++names) {
+  for (size_t names = 1; names <= std::min(path.size(), id_names_max); ++names) {
     if (names > 1) id += '.';
     id += path[names - 1];
     for (size_t at = module; at != no_module; at = modules_[at].outer) {

@@ -11,6 +11,9 @@ namespace {
 
 using syntax::TokenKind;
 
+// The parser allows no deeper nesting, and each name or stray bracket searches all around it.
+constexpr size_t depth_max = 1000;
+
 TokenKind closing(TokenKind open) {
   if (open == TokenKind::left_curly) return TokenKind::right_curly;
   return open == TokenKind::left_paren ? TokenKind::right_paren : TokenKind::right_bracket;
@@ -31,7 +34,7 @@ class OutlineReader {
   explicit OutlineReader(const syntax::Source& source) : text_(source.text) { scan(source); }
 
   Outline read() {
-    while (kind() != TokenKind::end_of_file) read_statement();
+    while (kind() != TokenKind::end_of_file && blocks_.size() < depth_max) read_statement();
     const auto end = static_cast<uint32_t>(text_.size());
     for (const size_t block : blocks_) {
       outline_.statements[block].extent.end = end;
@@ -179,7 +182,9 @@ bool OutlineReader::at_next_statement() const {
   if (kind() != TokenKind::identifier || !token().starts_line) return false;
   if (is_continuing_word(at_)) return false;
   size_t ahead = 1;
-  while (kind(ahead) == TokenKind::dot && kind(ahead + 1) == TokenKind::identifier) ahead += 2;
+  while (is_on_same_line(TokenKind::dot, ahead) &&
+         is_on_same_line(TokenKind::identifier, ahead + 1))
+    ahead += 2;
   if (kind(ahead) == TokenKind::assign)
     return ahead == 1 && (open_.empty() || open_.back() != TokenKind::left_curly);
   if (is_on_same_line(TokenKind::string, ahead)) ++ahead;
@@ -188,9 +193,7 @@ bool OutlineReader::at_next_statement() const {
 
 // False if the bracket belongs to the block around the value.
 bool OutlineReader::close_bracket() {
-  // The parser allows no deeper nesting, and each stray bracket would search all open ones.
-  constexpr ptrdiff_t searched_max = 1000;
-  const auto outermost = open_.rbegin() + std::min(std::ssize(open_), searched_max);
+  const auto outermost = open_.rbegin() + std::min<ptrdiff_t>(std::ssize(open_), depth_max);
   const auto opening = std::ranges::find(open_.rbegin(), outermost, kind(), closing);
   if (opening == outermost) return kind() != TokenKind::right_curly;
   open_.erase(opening.base() - 1, open_.end());
