@@ -9,6 +9,7 @@
 
 #include "app/testing/tested_config.h"
 #include "base/contains.h"
+#include "base/system/stack_room.h"
 #include "component/registry.h"
 #include "runtime/graph/model.h"
 #include "runtime/testing/test_files.h"
@@ -123,13 +124,17 @@ class TrialJudge {
              texts_[text].import.value_or(here));
   }
 
-  // Returns the value if it is a string that refers to nothing.
-  static std::optional<std::string> text_of(const syntax::Expression* expression) {
-    if (expression == nullptr || !references(*expression).empty()) return std::nullopt;
+  // Returns the value if it is a string that refers to nothing. A text can import itself, so all
+  // texts share one budget, which also pays for their syntax trees.
+  std::optional<std::string> text_of(const syntax::Expression* expression) {
+    constexpr uint64_t tree_bytes_per_byte = 32;
+    if (expression == nullptr || is_stack_nearly_full() || !references(*expression).empty())
+      return std::nullopt;
     const Variables none;
-    EvaluationBudget budget;
-    const auto value = evaluate(*expression, {none, "", budget});
-    if (!value || !value->is_string()) return std::nullopt;
+    const auto value = evaluate(*expression, {none, "", budget_});
+    if (!value || !value->is_string() ||
+        !budget_.take_bytes(value->as_string().size() * tree_bytes_per_byte))
+      return std::nullopt;
     return value->as_string();
   }
 
@@ -209,6 +214,7 @@ class TrialJudge {
     return error;
   }
 
+  EvaluationBudget budget_;
   std::vector<Text> texts_;
   std::vector<Block> blocks_;  // Each comes before those within it.
   // The configuration defines these names: declares, imports and the variables of foreach.

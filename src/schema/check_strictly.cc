@@ -1,6 +1,7 @@
 #include "schema/check_strictly.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -29,7 +30,8 @@ const Variables& no_variables() {
 std::vector<const syntax::Expression*> separate_parts(const syntax::Expression& expression) {
   // The other parts of a loop may use its variables.
   if (const auto* loop = syntax::as<syntax::LoopExpression>(expression)) return {loop->collection};
-  constexpr size_t steps_max = 100;  // Code that needs the parts of a part does so recursively.
+  constexpr size_t steps_max =
+      100;  // Each part is read again, so a long chain is taken apart at once.
   const auto* binary = syntax::as<syntax::BinaryExpression>(expression);
   if (binary != nullptr && syntax::chain_of(*binary).size() <= steps_max)
     return {binary->left, binary->right};
@@ -112,19 +114,23 @@ void StrictChecker::add(syntax::Span span, const EvaluationError& error, Notes n
 // The largest parts that are known are evaluated: nothing else can be said about the others.
 std::optional<Value> StrictChecker::check_parts(const syntax::Expression& expression,
                                                 Quoting quoting) {
-  if (is_known(expression)) {
-    if (has_error_in(expression.span())) return std::nullopt;
-    auto value = evaluate(expression, evaluation(quoting));
-    if (value) return *std::move(value);
-    add(expression.span(), value.error());
-    return std::nullopt;
-  }
-  const std::string_view function = name_of_called(expression);
-  if (budget_.is_spent() || function == "try" || function == "can") return std::nullopt;
-  for (const auto* part : separate_parts(expression)) {
-    const uint64_t before = budget_.bytes();
-    check_parts(*part, function == "to_secret" ? Quoting::masked : quoting);
-    budget_.release_down_to(before);
+  // Each level of nesting may have a chain of operators, which is too deep for recursion.
+  std::vector<std::pair<const syntax::Expression*, Quoting>> left = {{&expression, quoting}};
+  while (!left.empty() && !budget_.is_spent()) {
+    const auto [part, its_quoting] = left.back();
+    left.pop_back();
+    if (!is_known(*part)) {
+      const std::string_view function = name_of_called(*part);
+      if (function == "try" || function == "can") continue;
+      for (const auto* inner : separate_parts(*part) | std::views::reverse)
+        left.emplace_back(inner, function == "to_secret" ? Quoting::masked : its_quoting);
+    } else if (!has_error_in(part->span())) {
+      const uint64_t before = budget_.bytes();
+      auto value = evaluate(*part, evaluation(its_quoting));
+      if (!value) add(part->span(), value.error());
+      if (part == &expression) return value ? std::optional(*std::move(value)) : std::nullopt;
+      budget_.release_down_to(before);
+    }
   }
   return std::nullopt;
 }

@@ -21,13 +21,16 @@ class TokensBehind {
     Token token;
     do scanner_.next(token);
     while (token.kind == TokenKind::comment);
+    offset_ = token.position.offset;
     return token;
   }
+  uint32_t offset() const { return offset_; }
 
  private:
   std::pmr::monotonic_buffer_resource memory_;
   Diagnostics ignored_;
   Scanner scanner_;
+  uint32_t offset_ = 0;  // That of the last token.
 };
 
 bool is_operand(TokenKind kind) {
@@ -64,13 +67,15 @@ bool is_followed_by_then(Token token, TokensBehind& tokens) {
 
 }  // namespace
 
-bool begins_conditional(const Source& source, Position word) {
+bool begins_conditional(const Source& source, Position word, uint64_t& bytes_read) {
   TokensBehind tokens(source, word);
   const Token first = tokens.next();
   if (is_operand(first.kind) || first.kind == TokenKind::logical_not) return true;
   // These could also call or index a value with the name `if`, or subtract from it.
-  return (is_opening(first.kind) || first.kind == TokenKind::minus) &&
-         is_followed_by_then(first, tokens);
+  if (!is_opening(first.kind) && first.kind != TokenKind::minus) return false;
+  const bool has_then = is_followed_by_then(first, tokens);
+  bytes_read += tokens.offset() - word.offset;
+  return has_then;
 }
 
 bool begins_loop(const Source& source, Position word) {

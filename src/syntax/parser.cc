@@ -151,9 +151,11 @@ void Parser::report(std::string message, std::string_view note) {
 
 // Reports and ends the text here: what is deeper is not looked at.
 void Parser::stop_as_too_deep() {
-  if (is_stopped_) return;
-  diagnostics_.add_error({file_.name(), token_.position, {}},
-                         fmt::format("nested more than {} levels deep", nesting_max));
+  if (!is_stopped_) stop(fmt::format("nested more than {} levels deep", nesting_max));
+}
+
+void Parser::stop(std::string message) {
+  diagnostics_.add_error({file_.name(), token_.position, {}}, std::move(message));
   is_stopped_ = true;
   reported_line_ = token_.position.line;
   token_.kind = TokenKind::end_of_file;

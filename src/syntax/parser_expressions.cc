@@ -126,12 +126,22 @@ bool Parser::reject_block_as_expression(const Expression* value) {
   return true;
 }
 
+// Each `if` may read the whole text again, so all of them together have a limit.
+bool Parser::is_at_conditional() {
+  constexpr uint64_t readings_max = 16;
+  constexpr uint64_t free_bytes = 16 << 20;
+  if (!token_.is_word("if")) return false;
+  const Source& source = *file_.source();
+  if (bytes_read_ahead_ <= free_bytes + readings_max * source.text.size())
+    return begins_conditional(source, token_.position, bytes_read_ahead_);
+  stop("too many brackets behind `if` are nested or not closed");
+  return false;
+}
+
 const Expression* Parser::parse_primary() {
   switch (token_.kind) {
     case TokenKind::identifier:
-      if (token_.is_word("if") && begins_conditional(*file_.source(), token_.position))
-        return parse_conditional();
-      return parse_identifier();
+      return is_at_conditional() ? parse_conditional() : parse_identifier();
     case TokenKind::string:
     case TokenKind::number:
     case TokenKind::floating:

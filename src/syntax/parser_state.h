@@ -47,6 +47,7 @@ class Parser {
   void skip_statement();
   // Reports at the current token, unless something was reported for its line already.
   void report(std::string message, std::string_view note = "");
+  void stop(std::string message);
   void stop_as_too_deep();
 
   Body parse_body(TokenKind until);
@@ -73,6 +74,7 @@ class Parser {
   const Expression* parse_paren();
   const Expression* parse_array();
   const Expression* parse_object();
+  bool is_at_conditional();
   const Expression* parse_conditional();
   bool is_at_loop() const;
   const Expression* parse_loop(Position left, TokenKind closing);
@@ -102,6 +104,7 @@ class Parser {
   Token token_;
   uint32_t reported_line_ = 0;
   int depth_ = 0;
+  uint64_t bytes_read_ahead_ = 0;
   bool is_stopped_ = false;
 
   // Lists under construction, innermost last; finished ones move to the arena.

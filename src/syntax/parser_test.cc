@@ -110,6 +110,17 @@ TEST_CASE("nesting without end is refused, as deep as it may be it is not") {
   CHECK(errors("a = " + std::string(990, '(') + "1" + std::string(990, ')') + "\n").empty());
 }
 
+TEST_CASE("countless open brackets behind if end the parser, and closed ones don't") {
+  std::string open;
+  std::string closed;
+  for (int i = 0; i < 20'000; ++i) {
+    open += "a = if[1 1\n";
+    closed += "a = if (1 == 1) then 1 else 2\n";
+  }
+  CHECK(errors(open).ends_with("too many brackets behind `if` are nested or not closed"));
+  CHECK(errors(closed).empty());
+}
+
 TEST_CASE("a block parsed again on its own has the same places") {
   const FilePointer file =
       parsed("first { }\n/* x */ a . b \"c\" {\n  d = [1,\n    2]\n} // end\ne = 2\n");

@@ -324,9 +324,7 @@ bool Scanner::comment_ends_line() const {
   while (at < text_.size() && (text_[at] == '/' || text_[at] == '*')) {
     if (text_[at] == '/') return true;
     const size_t close = text_.find("*/", at + 1);
-    const size_t line_end = text_.find('\n', at + 1);
-    if (line_end < close) return true;
-    if (close == std::string_view::npos) return true;
+    if (close == std::string_view::npos || text_.substr(at, close - at).contains('\n')) return true;
     at = text_.find_first_not_of(" \t\r", close + 2);
     if (at == std::string_view::npos || text_[at] == '\n') return true;
     if (text_[at] != '/') return false;

@@ -2,6 +2,7 @@
 
 The lists of functions, routes and commands come from the program, so a new one fails until it has a case here."""
 import json
+import os
 import pathlib
 import re
 import resource
@@ -116,6 +117,35 @@ def with_large_arguments(call, body="{}"):
     return given(body.replace("{}", call), **{n: v for n, v in LARGE.items() if re.search(rf"\b{n}\b", call)})
 
 
+def nested(count, opening, inside, closing):
+    return opening * count + inside + closing * count
+
+
+def listed(count, form):
+    return "".join(form.replace("#", str(i)) for i in range(count))
+
+
+# In each text, two sizes would multiply if a part were read again for each other part.
+PRODUCTS = {
+    "open brackets behind if": "a=if[1 1\n" * 200_000,
+    "comments in a line": "a" + "/**/" * 900_000 + "b",
+    "chains in each level": "logging { level = %s }\n//%s" % (nested(215, "(", 'sys.env("a")', ")" + "+1" * 99), "x" * 3_900_000),
+    "signs behind a long name": "a" * 1_000_000 + "=" * 1_000_000,
+    "an object deep in calls": "x = 1\nb { y = %s }" % nested(900, "f(", "[" + "1," * 1_000_000 + "{}]", ")"),
+    "mentions of a local value": 'declare "c" {}\nc "x" {}\nlocals {\na = [%s]\nb = [%s]\n}' % (listed(50_000, "c.x.f#,"), "locals.a," * 50_000),
+    "mentions of all arguments": 'declare "c" {\n%slocals { a = [%s] }\n}\nc "x" {\n%s}' % (
+        listed(10_000, 'argument "a#" {}\n'), "argument," * 100_000, listed(10_000, "a# = 1\n")),
+    "cycles with many users": "locals {\nh = [%s]\n%s%s}" % (
+        listed(20_000, "locals.a#,"), listed(20_000, "a# = locals.b#\nb# = locals.a#\n"), listed(50_000, "u# = locals.h\n")),
+    "long names deep in templates": nested(400, 'foreach "f" {\ncollection = []\nvar = "v"\ntemplate {\n',
+                                           "locals { a = [%s] }\n" % (("a." * 900 + "a,") * 2000), "}\n}\n"),
+    "a name over many lines": "x = " + "a.\n" * 400_000,
+    "templates of one foreach": 'foreach "f" {\n' + "template {}\n" * 200_000 + "}",
+    "attributes behind a long label": 'a "%s" {\n%s}' % ("x" * 1_000_000, "b=1\n" * 400_000),
+    "declares in declares": 'declare "a" {\na "x" {}\n' * 100_000,
+}
+
+
 def configuration(expression):
     return 'local.file "a" {\nfilename = %s\n}\n' % expression
 
@@ -166,6 +196,12 @@ TOOLS = {"prometheus.remote_write sample-stats", "storage send", "prometheus.rem
 
 def peak_bytes(pid):
     return int(re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{pid}/status").read_text())[1]) << 10
+
+
+def allow_seconds(pid, seconds):
+    """Lets the system end the process once it has computed for so much longer."""
+    ticks = sum(map(int, pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:13]))
+    resource.prlimit(pid, resource.RLIMIT_CPU, (ticks // os.sysconf("SC_CLK_TCK") + seconds, resource.RLIM_INFINITY))
 
 
 class Routes(Story):
@@ -220,6 +256,15 @@ class Routes(Story):
                 answer = json.load(refused)
             self.assertRegex(answer["errors"][0]["message"], "more than|too |deeper|exceeded")
         self.assert_unharmed()
+
+    def test_graphql_pays_for_comparing_arguments(self):
+        field = "{description(x:{%s})}" % " ".join(f"m{i}:1" for i in range(15_000))
+        query = "{%s}" % "".join(f"a{i}:__schema{{...A ...B}}" for i in range(1500)) + "".join(f"fragment {name} on __Schema{field}" for name in "AB")
+        resource.prlimit(self.alloy.child.pid, resource.RLIMIT_CPU, (20, 20))
+        request = urllib.request.Request(self.alloy.url("/graphql"), json.dumps({"query": query}).encode(), {"Content-Type": "application/json"})
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            urllib.request.urlopen(request, timeout=120 * BUSY)
+        self.assertIn("too many fields of the same name", refused.exception.read().decode())
 
     def test_a_search_has_few_words(self):
         for path in ("components", "targets", "discovery", "refused"):
@@ -287,6 +332,24 @@ class Routes(Story):
         for directive in ("%%TAG !k%d! a\n", "\u0085%%TAG !k%d! a"):
             directives = "encoding.from_yaml(%s)" % joined(directive)
             self.assertIn("directives have more than 1 KiB", self.evaluate("/api/v1/configuration/check", directives))
+
+    def test_no_part_of_a_text_is_read_again_for_each_other_part(self):
+        for name, text in PRODUCTS.items():
+            for path, body in (("/api/v1/configuration/check", text), ("/-/reload/plan", plan_of(text))):
+                with self.subTest(name, path=path):
+                    allow_seconds(self.alloy.child.pid, 15)
+                    self.ask(path, body)
+        allow_seconds(self.alloy.child.pid, 15)
+        self.ask("/api/v1/cost/savings", json.dumps({"files": [{"name": "a.json", "text": "{" + '"filters":0,' * 200_000 + '"a":0}'}]}))
+        self.assert_unharmed()
+
+    def test_a_list_that_is_read_on_demand_may_spend_the_budget_at_any_element(self):
+        element = json.dumps({"k": "x" * 10_000})
+        objects = 'encoding.from_json("[" + string.join([for i in range(10) : `%s`], ",") + "]")' % element
+        for waste in range(0, 3000, 250):
+            rounds = f'[length([for w in range({waste}) : w]), [for r in range(99999) : array.combine_maps(l, l, ["absent"])]]'
+            self.assertRegex(self.evaluate("/api/v1/relabel/try", given(rounds, l=objects)), LIMIT)
+        self.assert_unharmed()
 
     def test_the_json_of_a_request_is_charged(self):
         values = "[" + "0," * 2_000_000 + "0]"
@@ -462,6 +525,8 @@ class Commands(Story):
         self.assertEqual(self.command("validate", "--strict", "a.alloy")[0], 1)
         (self.folder / "a.yaml").write_text('a: "' + "${" * 1_000_000 + '}"')
         self.assertEqual(self.command("otel", "validate", "--config=a.yaml")[0], 1)
+        (self.folder / "a.yaml").write_text("".join(f"{'ab'[i % 2]}::c::k{i}: 1\n" for i in range(300_000)))
+        self.assertEqual(self.command("otel", "validate", "--config=a.yaml")[0], 1)
 
     def test_a_translation_pays_for_its_patterns(self):
         jobs = {"scrape_configs": [{"job_name": "a", "relabel_configs": [{"action": "labeldrop", "regex": r"\pL{1000}" * 30_000}]}]}
@@ -506,6 +571,14 @@ class Commands(Story):
             status, output = self.command("validate", "--strict", "--stability.level=experimental", "a.alloy")
             self.assertEqual(status, 1)
             self.assertIn("the modules have more than 1000000 blocks", output)
+
+    def test_strict_validation_has_one_budget_for_the_texts_of_all_imports(self):
+        endless = "".join(f'import.string "m{i}" {{ content = {ENDLESS} }}\n' for i in range(2000))
+        quoted = 'import.string "m" { content = [for s in [%s] : string.format(s, "\\x60" + s + "\\x60")][0] }'
+        for text in (f'import.string "outer" {{ content = `{endless}` }}', quoted % f"`{quoted}`"):
+            (self.folder / "a.alloy").write_text(text)
+            done = subprocess.run(["prlimit", "--cpu=120", ALLOY, "validate", "--strict", "a.alloy"], cwd=self.folder, capture_output=True)
+            self.assertEqual(done.returncode, 1, done.stderr[:300])
 
     def test_the_blocks_of_a_load_share_a_limit(self):
         (self.folder / "a.alloy").write_text("locals {\n" + "".join(
@@ -554,6 +627,26 @@ class Commands(Story):
                             self.assertIn("`alloy validate` goes further", limit["message"])
             self.assertEqual(editor.diagnostics(self.folder / "c.alloy", "logging { }"), [])
             self.assertLess(peak_bytes(editor.server.pid) - resting_bytes, 300 * MIB)
+
+    def test_the_language_server_reads_no_part_again_for_each_other_part(self):
+        for i, (name, text) in enumerate(PRODUCTS.items()):
+            with self.subTest(name), Editor() as editor:
+                allow_seconds(editor.server.pid, 30)
+                path = self.folder / str(i) / "a.alloy"
+                editor.diagnostics(path, text)
+                for method in ("hover", "documentHighlight"):
+                    editor.ask(f"textDocument/{method}", textDocument={"uri": path.as_uri()}, position={"line": 1, "character": 0})
+
+    def test_the_language_server_replaces_all_in_a_large_file(self):
+        path, lines = self.folder / "a.alloy", 50_000
+        for order in (range(lines), reversed(range(lines))):
+            with Editor() as editor:
+                allow_seconds(editor.server.pid, 20)
+                self.assertTrue(editor.diagnostics(path, "?? a comment\r\n" * lines))
+                changes = [{"range": {"start": {"line": i, "character": 0}, "end": {"line": i, "character": 2}}, "text": "///"} for i in order]
+                editor.send({"method": "textDocument/didChange",
+                             "params": {"textDocument": {"uri": path.as_uri(), "version": 2}, "contentChanges": changes}})
+                self.assertEqual(editor.hear()["params"]["diagnostics"], [])
 
     def test_the_language_server_keeps_only_so_many_files(self):
         with Editor() as editor:

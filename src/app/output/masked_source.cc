@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <unordered_set>
 #include <vector>
 
 #include "base/ascii.h"
@@ -32,14 +33,19 @@ void find_strings(const Expression& expression, std::vector<Span>& found) {
   for (const Expression* part : syntax::parts_of(expression)) find_strings(*part, found);
 }
 
-// An object from which only a member is taken doesn't count.
-bool has_object(const Expression& expression) {
-  if (syntax::as<syntax::IndexExpression>(expression) != nullptr ||
-      syntax::as<syntax::AccessExpression>(expression) != nullptr)
-    return false;
-  return syntax::as<syntax::ObjectExpression>(expression) != nullptr ||
-         std::ranges::any_of(syntax::parts_of(expression),
-                             [](const Expression* part) { return has_object(*part); });
+using Expressions = std::unordered_set<const Expression*>;
+
+// Adds the expression and those of its parts that have an object in them. An object from which only
+// a member is taken doesn't count.
+void find_object_holders(const Expression& expression, Expressions& holders) {
+  bool has_object = syntax::as<syntax::ObjectExpression>(expression) != nullptr;
+  for (const Expression* part : syntax::parts_of(expression)) {
+    find_object_holders(*part, holders);
+    has_object |= holders.contains(part);
+  }
+  if (has_object && syntax::as<syntax::IndexExpression>(expression) == nullptr &&
+      syntax::as<syntax::AccessExpression>(expression) == nullptr)
+    holders.insert(&expression);
 }
 
 // The struct that blocks of this type are.
@@ -163,7 +169,9 @@ class Masker {
           mask_credentials(*attribute->value, test);
         }
         mask_declared_secrets(*attribute->value);
-        mask_composed_urls(*attribute->value);
+        Expressions object_holders;
+        find_object_holders(*attribute->value, object_holders);
+        mask_composed_urls(*attribute->value, object_holders);
       } else if (const auto* block = syntax::as<BlockStatement>(*statement)) {
         const Field* field = schema ? find_field(schema->fields, block->name) : nullptr;
         const bool is_known = field != nullptr && field->secrecy == Secrecy::none;
@@ -182,11 +190,12 @@ class Masker {
   }
 
   // No part shows by itself that it is a password, so the parts are judged together.
-  void mask_composed_urls(const Expression& expression) {
+  void mask_composed_urls(const Expression& expression, const Expressions& object_holders) {
     const bool composes = syntax::as<syntax::BinaryExpression>(expression) != nullptr ||
                           syntax::as<syntax::CallExpression>(expression) != nullptr;
-    if (!composes || has_object(expression)) {
-      for (const Expression* part : syntax::parts_of(expression)) mask_composed_urls(*part);
+    if (!composes || object_holders.contains(&expression)) {
+      for (const Expression* part : syntax::parts_of(expression))
+        mask_composed_urls(*part, object_holders);
       return;
     }
     std::vector<Span> parts;
@@ -287,8 +296,10 @@ class ExcerptMasker {
     return ascii::is_letter_or_digit(c) || c == '_' || c == '.';
   }
 
-  bool is_secret_name() const {
-    return secret_names_.contains(name_) || carries_credentials(name_) || names_credentials(name_);
+  void set_name(std::string name) {
+    name_ = std::move(name);
+    is_secret_name_ =
+        secret_names_.contains(name_) || carries_credentials(name_) || names_credentials(name_);
   }
 
   // A token hardly ever looks like a keyword, a small number or the path of an export.
@@ -310,7 +321,7 @@ class ExcerptMasker {
       name = at + 1;
     }
     text_.replace(begin, end - begin, end - begin, '*');
-    name_.clear();
+    set_name("");
     last_sign_ = ' ';
     return end;
   }
@@ -320,12 +331,12 @@ class ExcerptMasker {
     while (end < text_.size() && is_part_of_name(text_[end])) ++end;
     // A word behind a name is a value whose `=` is missing.
     is_in_secret_ |=
-        !is_in_comment_ && last_sign_ == ' ' && !name_.contains('.') && is_secret_name();
+        !is_in_comment_ && last_sign_ == ' ' && !name_.contains('.') && is_secret_name_;
     const bool is_code = text_[end] == '(' || text_[end] == '[' ||
                          (begin > 0 && text_[begin] == '.') ||
                          reads_as_code(std::string_view(text_).substr(begin, end - begin));
     if (is_in_secret_ && !is_in_comment_ && !is_code) return take_unquoted_secret(begin);
-    name_ = text_.substr(begin, end - begin);
+    set_name(text_.substr(begin, end - begin));
     last_sign_ = ' ';
     is_in_secret_ |= name_ == "to_secret";
     if (name_.contains('.'))
@@ -342,9 +353,9 @@ class ExcerptMasker {
     // Behind a name, a string is the label of a block, or a value whose `=` is missing.
     const size_t next = text_.find_first_not_of(" \t", end + 1);
     const bool is_label = name_.contains('.') || (next != std::string::npos && text_[next] == '{');
-    const bool lacks_sign = last_sign_ == ' ' && !is_label && is_secret_name();
+    const bool lacks_sign = last_sign_ == ' ' && !is_label && is_secret_name_;
     is_in_secret_ |= lacks_sign;
-    name_ = text_.substr(begin + 1, end - begin - 1);
+    set_name(text_.substr(begin + 1, end - begin - 1));
     // The parser takes such a value for a label, which its message quotes and corrects.
     if (lacks_sign && !is_in_comment_ && !name_.empty()) {
       const std::string escaped = alloy::quote(name_);
@@ -360,7 +371,7 @@ class ExcerptMasker {
   // A value ends with its line, or with the comma behind it, unless a bracket is open.
   void take_sign(char c) {
     if (!is_in_secret_) {
-      is_in_secret_ = (c == '=' || c == ':') && is_secret_name();
+      is_in_secret_ = (c == '=' || c == ':') && is_secret_name_;
     } else if (c == '(' || c == '[' || c == '{') {
       ++depth_;
     } else if (c == ')' || c == ']' || c == '}') {
@@ -389,6 +400,7 @@ class ExcerptMasker {
   std::set<std::string_view> secret_names_;  // The schemas own them.
   std::string name_;                         // The last name or string.
   std::set<std::string> quoted_words_;
+  bool is_secret_name_ = false;
   bool is_in_secret_ = false;
   bool is_in_comment_ = false;
   size_t depth_ = 0;  // The number of open brackets in the secret.

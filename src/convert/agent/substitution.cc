@@ -7,11 +7,15 @@
 #include <optional>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "base/ascii.h"
 #include "text/go_strings.h"
 
 namespace alloy::convert::agent {
 namespace {
+
+constexpr int depth_max = 100;
 
 bool is_name_character(char c) {
   return ascii::is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
@@ -122,7 +126,10 @@ class Substitution {
     std::string out;
     while (at_ < text_.size() && !ends.contains(text_[at_])) {
       if (takes("${")) {
+        if (++depth_ > depth_max)
+          return fail(fmt::format("variables are nested more than {} levels deep", depth_max));
         TRY(const std::string value, variable());
+        --depth_;
         out += value;
       } else {
         if (escapes == Escapes::known && is_escape()) ++at_;
@@ -177,6 +184,7 @@ class Substitution {
 
   std::string_view text_;  // Belongs to the caller of substitute().
   size_t at_ = 0;
+  int depth_ = 1;
 };
 
 }  // namespace

@@ -28,4 +28,14 @@ TEST_CASE("variables of the environment are replaced as the agent does") {
   CHECK(result("${-}") == "! unable to parse variable name");
 }
 
+TEST_CASE("variables may be nested a hundred levels deep") {
+  const auto nested = [](size_t depth) {
+    std::string text;
+    for (size_t i = 0; i < depth; ++i) text += "${AGENT_NONE:-";
+    return substitute(text + "x" + std::string(depth, '}'));
+  };
+  CHECK(nested(100).value_or("") == "x");
+  CHECK(nested(100'000).error().message() == "variables are nested more than 100 levels deep");
+}
+
 }  // namespace alloy::convert::agent

@@ -102,6 +102,24 @@ void keep_sections(const YamlNode& referenced, YamlNode& later) {
   }
 }
 
+// Joins the maps that keys such as "a::b" and "a::c" stand for, since each merge reads all of "a".
+std::vector<YamlMember> with_joined_paths(std::vector<YamlMember> members) {
+  std::vector<YamlMember> joined;
+  std::unordered_map<std::string, size_t> open;
+  for (YamlMember& member : members) {
+    nest_path(member);
+    if (!member.value.is_map() || !member.value.tag.empty()) {
+      open.erase(member.key);
+    } else if (const auto [first, is_new] = open.emplace(member.key, joined.size()); !is_new) {
+      std::ranges::move(member.value.members,
+                        std::back_inserter(joined[first->second].value.members));
+      continue;
+    }
+    joined.push_back(std::move(member));
+  }
+  return joined;
+}
+
 // Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a". A
 // reference keeps them until it is read, since the map that it stands for may have a guard.
 Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
@@ -117,8 +135,7 @@ Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
   if (later.tag == lost_base_tag) map.tag = lost_base_tag;
   std::unordered_map<std::string, size_t> positions;
   for (size_t i = 0; i < map.members.size(); ++i) positions.emplace(map.members[i].key, i);
-  for (YamlMember& member : later.members) {
-    nest_path(member);
+  for (YamlMember& member : with_joined_paths(std::move(later.members))) {
     const auto [position, is_new] = positions.emplace(member.key, map.members.size());
     if (is_new) map.members.push_back({member.key, member.line, {}});
     YamlMember* const earlier = &map.members[position->second];

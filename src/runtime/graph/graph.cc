@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <unordered_map>
+#include <unordered_set>
 
 namespace alloy::runtime {
 namespace {
@@ -109,13 +110,15 @@ std::vector<std::vector<uint32_t>> Graph::cycles() const {
   return result;
 }
 
-std::vector<uint32_t> Graph::way_round(uint32_t node) const {
+std::vector<uint32_t> Graph::way_round(uint32_t node, std::span<const uint32_t> cycle) const {
+  const std::unordered_set<uint32_t> members(cycle.begin(), cycle.end());
   // The search goes against the edges, so that it finds each node's next step towards the end.
   std::unordered_map<uint32_t, uint32_t> next_steps;
   std::vector<uint32_t> reached = {node};
   for (size_t i = 0; i < reached.size() && !next_steps.contains(node); ++i) {
     for (const uint32_t user : dependants_[reached[i]])
-      if (next_steps.try_emplace(user, reached[i]).second) reached.push_back(user);
+      if (members.contains(user) && next_steps.try_emplace(user, reached[i]).second)
+        reached.push_back(user);
   }
   std::vector<uint32_t> way = {node};
   do way.push_back(next_steps.at(way.back()));

@@ -23,8 +23,8 @@ class Graph {
   std::vector<uint32_t> order() const;
   // The sets of nodes that depend on each other, and the single ones that depend on themselves.
   std::vector<std::vector<uint32_t>> cycles() const;
-  // Returns a shortest way from the node, which has to be in a cycle, back to itself.
-  std::vector<uint32_t> way_round(uint32_t node) const;
+  // Returns a shortest way from a node of the cycle back to itself.
+  std::vector<uint32_t> way_round(uint32_t node, std::span<const uint32_t> cycle) const;
   // Returns each node's height, the length of the longest chain of nodes that depend on it. Nodes
   // of equal height are independent, and all that depend on a node have a smaller height.
   std::vector<uint32_t> heights(std::span<const uint32_t> order) const;

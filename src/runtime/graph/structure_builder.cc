@@ -243,11 +243,13 @@ void StructureBuilder::follow_locals() {
     std::vector<Binding::Use>& uses = drafts_[index].binding->uses;
     if (std::ranges::none_of(uses, is_local)) continue;
     std::set<std::pair<const Node*, std::string_view>> seen;
+    std::set<const Node*> followed;
     for (const Binding::Use& use : std::exchange(uses, {})) {
       if (!is_local(use)) {
         uses.push_back(use);
         continue;
       }
+      if (!followed.insert(use.node).second) continue;
       for (const Binding::Use& behind : drafts_[by_id_.at(use.node->id())].binding->uses)
         if (seen.insert(identity(behind)).second) uses.push_back(behind);
     }
@@ -338,6 +340,7 @@ void StructureBuilder::connect_reference(uint32_t from, const Reference& referen
 // one. Returns false if there are none.
 bool StructureBuilder::connect_arguments(uint32_t from) {
   if (content_.arguments == nullptr || content_.arguments->size() == 0) return false;
+  if (std::exchange(last_with_all_arguments_, from) == from) return true;
   for (const auto& member : content_.arguments->members()) {
     const auto found = by_id_.find("argument." + member.key);
     if (found == by_id_.end()) continue;
@@ -378,7 +381,7 @@ void StructureBuilder::check_cycles() {
                   });
     if (const auto local = std::ranges::min_element(locals); local != locals.end()) {
       std::vector<std::string_view> ids;
-      for (const uint32_t step : structure_->graph.way_round(*local))
+      for (const uint32_t step : structure_->graph.way_round(*local, cycle))
         ids.push_back(drafts_[step].node->id());
       error(*drafts_[*local].block, describe_way_round(ids));
       continue;

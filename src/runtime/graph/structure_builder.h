@@ -69,6 +69,7 @@ class StructureBuilder {
   std::bitset<64> id_sizes_;
   std::map<std::string_view, uint32_t> declare_nodes_;  // The key is the label.
   std::map<std::string_view, uint32_t> import_nodes_;   // The key is the label.
+  std::optional<uint32_t> last_with_all_arguments_;
   std::unique_ptr<Structure> structure_;
 };
 

@@ -172,7 +172,7 @@ void Validator::check(const Model& module) {
     if (!node.lifecycle.empty()) check_schema(lifecycle_holder_schema(), node, node.lifecycle);
     if (node.module != nullptr) check(*node.module);
     for (const Reference& reference : node.references())
-      check_reference(module, i, reference, graph);
+      if (budget_.pass_time(1)) check_reference(module, i, reference, graph);
     budget_.release_down_to(bytes_before);
   }
   check_cycles(module, graph);
@@ -306,7 +306,8 @@ void Validator::check_cycles(const Model& module, const Graph& graph) {
                   });
     if (const auto local = std::ranges::min_element(locals); local != locals.end()) {
       std::vector<std::string_view> ids;
-      for (const uint32_t step : graph.way_round(*local)) ids.push_back(module.blocks[step].id);
+      for (const uint32_t step : graph.way_round(*local, cycle))
+        ids.push_back(module.blocks[step].id);
       const ModelBlock& node = module.blocks[*local];
       error(node, node.body.front()->span(), describe_way_round(ids));
       continue;

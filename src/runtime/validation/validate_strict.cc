@@ -135,6 +135,7 @@ void StrictValidator::check_standard(const ModelBlock& from, const Reference& re
 void StrictValidator::mark_used(const Model& module) {
   for (const ModelBlock& node : module.blocks) {
     for (const Reference& reference : node.references()) {
+      if (!budget_.pass_time(1)) return;
       if (const auto target = module.find(reference)) {
         used_.insert(target->block);
         check_export(*target->block, node, reference, target->names);

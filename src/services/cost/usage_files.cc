@@ -117,6 +117,8 @@ void QueryFinder::walk(const YamlNode& node, Owner owner) {
   if (!owner.has_outer_condition) owner.first_of_alert = usage.queries.size();
   if (node.is_map()) owner.learn(node);
   for (const YamlNode& item : node.items) walk(item, owner);
+  const bool has_targets = node.find("targets") != nullptr;
+  const bool is_ad_hoc = node.text_of("type") == "adhoc";
   for (const YamlMember& member : node.members) {
     const YamlNode& value = member.value;
     const bool is_query =
@@ -126,9 +128,9 @@ void QueryFinder::walk(const YamlNode& node, Owner owner) {
       const Query query = query_at(value, owner);
       if (const Result<> added = usage.add_query(query); !added)
         give_up(query, added.error().message());
-    } else if (member.key == "libraryPanel" && node.find("targets") == nullptr) {
+    } else if (member.key == "libraryPanel" && !has_targets) {
       give_up(query_at(value, owner), "its queries are in a library panel");
-    } else if (member.key == "filters" && node.text_of("type") == "adhoc" && !value.items.empty()) {
+    } else if (member.key == "filters" && is_ad_hoc && !value.items.empty()) {
       give_up(query_at(value, owner), "its saved filters are added to the dashboard's queries");
     } else if (owner.kind == "alert" && value.text.contains("{{") &&
                (value.text.contains("query \"") || value.text.contains("| query"))) {

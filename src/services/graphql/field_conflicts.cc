@@ -12,6 +12,16 @@ namespace {
 // limit, nested fragments could take for ever.
 constexpr size_t steps_max = 100'000;
 
+// Each name is searched among all others, and a step is as much as this many comparisons.
+constexpr size_t comparisons_per_step = 256;
+
+size_t count_comparisons(const std::vector<Argument>& members, bool is_list) {
+  size_t count = members.size() * (is_list ? 1 : members.size());
+  for (const Argument& member : members)
+    count += count_comparisons(member.value.members, member.value.kind == Literal::Kind::list);
+  return count;
+}
+
 bool are_equal(const Literal& a, const Literal& b);
 
 // In any order.
@@ -32,9 +42,10 @@ bool are_equal(const Literal& a, const Literal& b) {
 
 }  // namespace
 
-bool FieldConflicts::may_go_on(Place place) {
+bool FieldConflicts::may_go_on(Place place, size_t steps) {
   if (steps_ > steps_max || errors_.is_full()) return false;
-  if (++steps_ <= steps_max) return true;
+  steps_ += steps;
+  if (steps_ <= steps_max) return true;
   errors_.add(place, "the query selects too many fields of the same name to compare them");
   return false;
 }
@@ -71,6 +82,8 @@ std::string FieldConflicts::reason(const Selection& a, const Selection& b) {
   if (&a == &b || !may_go_on(b.place)) return "";
   if (a.name != b.name)
     return fmt::format("\"{}\" and \"{}\" are different fields", a.name, b.name);
+  if (!may_go_on(b.place, count_comparisons(a.arguments, /*is_list=*/false) / comparisons_per_step))
+    return "";
   if (!are_equal(a.arguments, b.arguments)) return "they have differing arguments";
   if (a.selections.empty() || b.selections.empty()) return "";
   if (!compared_.insert({&a, &b}).second) return "";

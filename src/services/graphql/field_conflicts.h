@@ -32,7 +32,7 @@ class FieldConflicts {
   // Returns the reason why the two can't have the same name, or an empty text.
   std::string reason(const Selection& a, const Selection& b);
   // Tells whether the request may take more steps. If not, this is reported once.
-  bool may_go_on(Place place);
+  bool may_go_on(Place place, size_t steps = 1);
 
   const Document& document_;
   QueryErrors& errors_;

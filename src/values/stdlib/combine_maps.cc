@@ -147,6 +147,7 @@ bool should_join(const Object& left, const Object& right, const Array& condition
                  EvaluationBudget& budget) {
   for (size_t i = 0; i < conditions.size(); ++i) {
     const Value condition = conditions.at(i);
+    if (budget.is_spent()) return false;
     const std::string& key = condition.as_string();
     const Value* a = left.find(key);
     const Value* b = right.find(key);
@@ -163,6 +164,7 @@ std::optional<size_t> joining_hash(const Object& object, const Array& conditions
   size_t hash = 0;
   for (size_t i = 0; i < conditions.size(); ++i) {
     const Value condition = conditions.at(i);
+    if (budget.is_spent()) return std::nullopt;
     const Value* member = object.find(condition.as_string());
     if (member == nullptr || !take_reading(budget, condition)) return std::nullopt;
     hash = hash * 31 + hash_value(*member, budget);
@@ -188,6 +190,7 @@ CallResult combine_maps(Arguments arguments, EvaluationBudget& budget) {
   std::unordered_map<size_t, Candidates> rights_by_hash;
   for (size_t i = 0; i < rights->size() && !budget.is_spent(); ++i) {
     const Value right = rights->at(i);
+    if (budget.is_spent()) break;  // A list that makes its elements has given null.
     if (const auto hash = joining_hash(*glance_at(right, budget), *conditions, budget))
       rights_by_hash[*hash].emplace_back(i, right);
   }
@@ -195,6 +198,7 @@ CallResult combine_maps(Arguments arguments, EvaluationBudget& budget) {
   const Candidates none;
   for (size_t i = 0; i < lefts->size() && !budget.is_spent(); ++i) {
     const Value left = lefts->at(i);
+    if (budget.is_spent()) break;
     const ObjectPointer members = glance_at(left, budget);
     size_t next = 0;
     // This keeps the left object once for each right one that doesn't match, as Grafana Alloy does.
