@@ -191,15 +191,19 @@ void Ingest::add_zeros(IngestScratch& scratch) {
   for (const HistogramSample& sample : scratch.histograms)
     models.emplace(sample.series, sample.histogram);
   std::vector<HistogramSample> histograms;
+  // A series can restart any number of times in one scrape, so its zeros share their bounds.
+  std::unordered_map<const Series*, NativeHistogram*> empties;
   for (const CreatedTimestamp& zero : scratch.histogram_zeros) {
-    const NativeHistogram* model = models[zero.series];
-    NativeHistogram empty;
-    empty.schema = model->schema;
-    empty.is_float = model->is_float;
-    empty.zero_threshold = model->zero_threshold;
-    empty.custom_bounds = model->custom_bounds;
-    histograms.push_back(
-        {zero.series, zero.created_ms, &scratch.converted.emplace_back(std::move(empty))});
+    NativeHistogram*& empty = empties[zero.series];
+    if (empty == nullptr) {
+      const NativeHistogram* model = models[zero.series];
+      empty = &scratch.converted.emplace_back();
+      empty->schema = model->schema;
+      empty->is_float = model->is_float;
+      empty->zero_threshold = model->zero_threshold;
+      empty->custom_bounds = model->custom_bounds;
+    }
+    histograms.push_back({zero.series, zero.created_ms, empty});
   }
   histograms.insert(histograms.end(), scratch.histograms.begin(), scratch.histograms.end());
   scratch.histograms = std::move(histograms);

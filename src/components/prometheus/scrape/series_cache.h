@@ -47,6 +47,9 @@ class SeriesCache {
 
   // Tells whether the text begins with the series of this entry, and has more behind it.
   [[gnu::always_inline]] bool begins_with(std::string_view text, const Entry& entry) const {
+    // A long entry may be due for countless short lines. If it has a line end, find() knows it.
+    constexpr size_t usual_bytes_max = 2048;
+    if (entry.size > usual_bytes_max && text.substr(0, entry.size).contains('\n')) return false;
     return entry.size < text.size() && hash({text.data(), entry.size}) == entry.hash;
   }
   // The entries that are due, in their order, as long as the scrape has been like the last one.

@@ -18,9 +18,9 @@ inline size_t find_syslog_end(std::string_view text, char delimiter, size_t from
 }
 
 // Some senders state a length that is too small, such as the number of characters.
-// Returns where the first "LENGTH <PRIORITY>" behind the first byte begins, or npos. The first
-// `searched` bytes are known to contain none.
-inline size_t find_counted_frame(std::string_view text, size_t searched = 0) {
+// Returns where the first "LENGTH <PRIORITY>" behind the first byte begins, or npos if the line
+// ends before it. The first `searched` bytes are known to contain neither.
+inline size_t find_counted_frame(std::string_view text, char delimiter, size_t searched = 0) {
   constexpr size_t mark_size_max = std::string_view(" <191>").size();
   size_t at = searched - std::min(searched, mark_size_max);
   for (; (at = text.find(" <", at)) != text.npos; ++at) {
@@ -29,7 +29,10 @@ inline size_t find_counted_frame(std::string_view text, size_t searched = 0) {
     if (end == mark.npos || end == 2 || mark[end] != '>') continue;
     size_t begin = at;
     while (begin > 0 && ascii::is_digit(text[begin - 1])) --begin;
-    if (begin > 0 && begin < at) return begin;
+    if (begin == 0 || begin == at) continue;
+    // The end of the line may be far behind countless frames.
+    return find_syslog_end(text.substr(0, at), delimiter, searched) == text.npos ? begin
+                                                                                 : text.npos;
   }
   return text.npos;
 }

@@ -135,14 +135,15 @@ size_t Splitter::line_end(std::string_view text) const {
 
 std::optional<std::string_view> Splitter::next_line() {
   const std::string_view text = rest();
-  const size_t end = line_end(text);
   if (framing_ == Framing::counted && !options_.is_raw && !text.starts_with('<')) {
-    if (const size_t next = find_counted_frame(text.substr(0, end), searched_); next != text.npos) {
+    if (const size_t next = find_counted_frame(text, options_.delimiter, searched_);
+        next != text.npos) {
       searched_ = 0;
       begin_ += next;
       return text.substr(0, next);
     }
   }
+  const size_t end = line_end(text);
   const bool is_open = end == text.npos && !is_finished_ && text.size() <= line_bytes_max;
   searched_ = is_open ? text.size() : 0;
   if (is_open) return std::nullopt;

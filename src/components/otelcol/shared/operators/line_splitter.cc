@@ -119,12 +119,12 @@ std::optional<std::string_view> LineSplitter::take_counted(std::string_view rest
   if (error != std::errc() || digits == rest.size() || *end != ' ') {
     const bool is_over = is_finished_ || rest.size() >= options_.record_bytes_max;
     if (digits == rest.size() && !is_over) return std::nullopt;
-    const size_t newline = find_syslog_end(rest, '\n');
     if (is_after_count_ && !rest.starts_with('<')) {
-      const size_t next = find_counted_frame(rest.substr(0, newline));
+      const size_t next = find_counted_frame(rest, '\n');
       is_guessing_ = next <= options_.record_bytes_max;
       if (is_guessing_) return take_bytes(next);
     }
+    const size_t newline = find_syslog_end(rest, '\n');
     if (newline == std::string_view::npos && !is_over) return std::nullopt;
     is_after_count_ = false;
     const size_t size = std::min({newline, rest.size(), options_.record_bytes_max});
