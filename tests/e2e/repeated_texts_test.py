@@ -2,6 +2,7 @@
 import contextlib
 import gzip
 import json
+import socket
 import socketserver
 import struct
 import threading
@@ -12,6 +13,7 @@ from http_targets import Quiet, Server
 from peers import Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes, varint
 from sender_shapes_test import is_listening
+from texts_test import allow_seconds
 
 LIMIT = 128 * MIB
 LONG = b"x" * MIB
@@ -33,6 +35,12 @@ def histogram(points, temporality):
 
 def times(start, end):
     return b"\x11" + struct.pack("<Q", start) + b"\x19" + struct.pack("<Q", end)
+
+
+class Accepting(Quiet):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.answer(200, b"")
 
 
 class RepeatedTexts(Story):
@@ -71,6 +79,60 @@ class RepeatedTexts(Story):
         self.push("logs", "exporter.loki", "forward_to = [loki.write.w.receiver]", [request(records, resource)],
                   f'loki.write "w" {{\nendpoint {{ url = "http://127.0.0.1:{free_port()}/" }}\n}}\n')
         self.assert_peak_below(LIMIT)
+
+    def push_within(self, seconds, signal, kind, arguments, body):
+        """The system ends the program once it has computed for so long."""
+        port = self.push(signal, kind, arguments, [], limit="off")
+        allow_seconds(self.alloy.child.pid, seconds)
+        self.assertIn(post(port, f"/v1/{signal}", body), (200, 400, 413))
+
+    def test_scopes_without_points_that_share_a_long_resource(self):
+        backend = self.enter(Server(Accepting))
+        scopes = field(2, field(2, field(1, b"m") + field(5, field(1, times(1, 2))))) + field(2, field(2, b"")) * 400_000
+        self.push_within(15, "metrics", "exporter.clickhouse", f'endpoint = "http://{backend.address}"', field(1, field(1, attribute(1, b"k", LONG)) + scopes))
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_sent_metric_points_total") == 1)
+
+    def test_events_that_share_a_resource_with_repeated_keys(self):
+        span = field(2, field(1, b"t" * 16) + field(2, b"s" * 8) + field(11, b"") * 100_000)
+        self.push_within(15, "traces", "exporter.elasticsearch", f'client {{ endpoint = "http://{self.enter(Server(Accepting)).address}" }}',
+                         request(span, attribute(1, b"a", b"1") * 200_000))
+        eventually(lambda: self.alloy.metric_sum("otelcol_exporter_send_failed_spans_total") == 1)
+
+    def test_a_hint_that_names_a_long_value_again_and_again(self):
+        quoted = field(1, field(1, b"a") + field(2, field(5, field(1, field(1, b'"' * (MIB // 4))))))
+        resource = quoted + attribute(1, b"loki.resource.labels", b"a," * 100)
+        self.push_within(15, "logs", "exporter.loki", "forward_to = []", request(field(2, b"") * 400, resource))
+
+    def test_dimensions_of_a_span_with_countless_parts(self):
+        arguments = 'dimension { glob = "http.*" }\nhistogram { explicit { } }\nevents {\nenabled = true\ndimension { name = "e" }\n}\n'
+        span = b"".join(attribute(9, b"http.%06d" % i, b"") for i in range(200_000)) + field(11, b"") * 100_000
+        self.push_within(20, "traces", "connector.spanmetrics", arguments + f"output {{ metrics = {NOP} }}", request(field(2, span)))
+
+    def test_a_long_series_that_is_due_for_countless_short_lines(self):
+        pages = [b'a{x="%s"} 1\n' % (LONG * 4), b"b 1\n" * 300_000 + b"# %s\n" % (LONG * 4)]
+        scrapes = []
+
+        class Handler(Quiet):
+            def do_GET(self):
+                scrapes.append(self.answer(200, pages[min(len(scrapes), 1)], "text/plain; version=0.0.4"))
+        self.start(f'prometheus.scrape "a" {{\ntargets = [{{__address__ = "{self.enter(Server(Handler)).address}"}}]\n'
+                   'scrape_interval = "2s"\nscrape_timeout = "2s"\nforward_to = []\n}\n', "off")
+        allow_seconds(self.alloy.child.pid, 10)
+        eventually(lambda: len(scrapes) >= 3 or self.alloy.child.poll() is not None, 60)
+        self.assertEqual(self.alloy.stop(), 0)
+
+    def test_syslog_frames_that_are_each_too_short(self):
+        ports = free_port(), free_port()
+        self.start(f'loki.source.syslog "a" {{\nlistener {{ address = "127.0.0.1:{ports[0]}" }}\nforward_to = []\n}}\n'
+                   f'otelcol.receiver.syslog "a" {{\nenable_octet_counting = true\non_error = "drop_quiet"\n'
+                   f'tcp {{ listen_address = "127.0.0.1:{ports[1]}" }}\noutput {{ logs = {NOP} }}\n}}\n', "off")
+        allow_seconds(self.alloy.child.pid, 15)
+        for port in ports:
+            with eventually(lambda: socket.create_connection(("127.0.0.1", port), 120)) as sender:
+                sender.sendall(b"3 <1>x" * 1_000_000)
+                sender.shutdown(socket.SHUT_WR)
+                sender.recv(1)
+        self.assertEqual(self.alloy.stop(), 0)
 
     def test_an_echo_of_buckets_that_share_a_long_label(self):
         buckets = field(6, bytes(8 * 20_001)) + field(7, struct.pack("<20000d", *range(20_000)))

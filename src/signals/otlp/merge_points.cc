@@ -5,8 +5,6 @@
 namespace alloy::otlp {
 namespace {
 
-constexpr uint32_t buckets_max = 100'000;
-
 template <class Point>
 void add_totals(Point& into, const Point& added) {
   into.count += added.count;
@@ -116,7 +114,7 @@ bool add_to(HistogramDataPoint& into, const HistogramDataPoint& added, Scratch&)
 }
 
 bool add_to(ExponentialHistogramDataPoint& into, const ExponentialHistogramDataPoint& added,
-            Scratch& scratch) {
+            Scratch& scratch, int64_t buckets_max) {
   int64_t scale = std::min(into.scale, added.scale);
   const auto both = [&](const Lazy<ExponentialBuckets>& left,
                         const Lazy<ExponentialBuckets>& right) {

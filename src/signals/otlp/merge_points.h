@@ -11,7 +11,7 @@ bool add_to(NumberDataPoint& into, const NumberDataPoint& added, Scratch& scratc
 bool add_to(HistogramDataPoint& into, const HistogramDataPoint& added, Scratch& scratch);
 // Goes over to the coarser scale of the two, or to one with few enough buckets.
 bool add_to(ExponentialHistogramDataPoint& into, const ExponentialHistogramDataPoint& added,
-            Scratch& scratch);
+            Scratch& scratch, int64_t buckets_max = 100'000);
 // Joins buckets until the point has this scale. A point that is coarser already stays as it is.
 void coarsen(ExponentialHistogramDataPoint& point, int32_t scale, Scratch& scratch);
 // Leaves out empty buckets at both ends, and coarsens the point until it has few enough.

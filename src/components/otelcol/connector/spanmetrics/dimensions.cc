@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
+#include "signals/otlp/attributes_filler.h"
 #include "signals/otlp/messages.h"
 #include "text/patterns/value_glob.h"
 
@@ -54,15 +55,13 @@ Result<Dimensions> Dimensions::create(const std::vector<DimensionArguments>& arg
 
 void Dimensions::add_to(otlp::Attributes& attributes,
                         std::span<const otlp::Attributes* const> places, Scratch& scratch) const {
-  const auto add = [&](std::string_view key, const otlp::AnyValue& value) {
-    attributes.set(scratch, key, value);
-  };
+  otlp::AttributesFiller filler(attributes, scratch);
   for (const Dimension& dimension : dimensions_) {
     if (dimension.glob) {
       // The first place wins, so it is the last to be written.
       for (const otlp::Attributes* place : std::views::reverse(places)) {
         for (const otlp::KeyValue& pair : *place) {
-          if (dimension.glob->matches(pair.key)) add(pair.key, pair.value);
+          if (dimension.glob->matches(pair.key)) filler.set(pair.key, pair.value);
         }
       }
       continue;
@@ -73,9 +72,9 @@ void Dimensions::add_to(otlp::Attributes& attributes,
       if (found == nullptr) found = place->find(name);
     }
     if (found != nullptr) {
-      add(name, *found);
+      filler.set(name, *found);
     } else if (dimension.arguments.default_value) {
-      add(name, otlp::AnyValue::text(*dimension.arguments.default_value));
+      filler.set(name, otlp::AnyValue::text(*dimension.arguments.default_value));
     }
   }
 }

@@ -15,6 +15,7 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "components/otelcol/shared/processing/series_share.h"
+#include "signals/otlp/attributes_filler.h"
 #include "signals/otlp/span_enums.h"
 
 namespace alloy::otelcol::spanmetrics {
@@ -288,7 +289,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
                   const Series* sibling = nullptr) REQUIRES(mutex_) {
     const int64_t limit = arguments_.aggregation_cardinality_limit;
     // Half a request can't be refused, so what is beyond its budget is counted as overflow.
-    const bool is_affordable = budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
+    const bool is_affordable =
+        !budget_.is_exceeded() && budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
     otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
     Attributes shown = attributes;
     const bool is_full = sizes_.series >= series_max || sizes_.bytes >= bytes_max ||
@@ -324,7 +326,9 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     scratch.reset();
     ResourceMetrics& metrics = place.metrics;
     const Program& program = *arguments_.program;
-    const Attributes* places[] = {&span.attributes, &place.resource.read().attributes};
+    const Attributes* const own[] = {&span.attributes, &place.resource.read().attributes};
+    // Beyond the budget, all spans count as overflow, so their dimensions don't matter.
+    const auto places = std::span(own).first(budget_.is_exceeded() ? 0 : std::size(own));
     const Attributes common =
         joined(default_dimensions(span, place, scratch), program.common, places, scratch);
     SeriesOfSpan found;
@@ -348,20 +352,24 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     Scratch& scratch = scratch_of_series_;
     const Program& program = *arguments_.program;
     // Each event would search all attributes again.
-    const auto wanted_of = [&](const Attributes& all) {
+    const auto wanted_of = [&](Attributes all) {
       const Attributes* only[] = {&all};
+      otlp::AttributesFiller index(all, place.scratch);
       Attributes wanted;
       for (const Dimensions* dimensions : {&program.common, &program.of_events})
         for (const otlp::KeyValue& pair : joined({}, *dimensions, only, place.scratch))
-          if (all.find(pair.key) != nullptr) wanted.push_back(place.scratch, pair);
+          if (index.find(pair.key) != nullptr) wanted.push_back(place.scratch, pair);
       return wanted;
     };
-    const Attributes of_span = wanted_of(span.read().attributes);
-    const Attributes of_resource = wanted_of(place.resource.read().attributes);
+    const bool is_spent = budget_.is_exceeded();
+    const Attributes of_span = wanted_of(is_spent ? Attributes() : span.read().attributes);
+    const Attributes of_resource =
+        wanted_of(is_spent ? Attributes() : place.resource.read().attributes);
     const Attributes defaults = default_dimensions(span.read(), place, place.scratch);
     for (const auto& event : span.read().events) {
       scratch.reset();
-      const Attributes* around[] = {&of_span, &event.read().attributes, &of_resource};
+      const Attributes* const own[] = {&of_span, &event.read().attributes, &of_resource};
+      const auto around = std::span(own).first(budget_.is_exceeded() ? 0 : std::size(own));
       const Attributes common = joined(defaults, program.common, around, scratch);
       const Attributes all = joined(common, program.of_events, around, scratch);
       CountSeries& series = series_of(place.metrics.events, all, scratch);

@@ -186,9 +186,12 @@ bool add_rows(Row of_metric, const otlp::Metric& metric, TableRows& rows) {
   return fits;
 }
 
-bool has_points(const otlp::Metric& metric) {
-  bool has = false;
-  otlp::visit_data(metric, [&](const auto& data) { has = !data.read().points.empty(); });
+// A metric without points has none.
+template <class Item>
+bool has_rows(const otlp::Lazy<Item>& item) {
+  bool has = !std::is_same_v<Item, otlp::Metric>;
+  if constexpr (std::is_same_v<Item, otlp::Metric>)
+    otlp::visit_data(item.read(), [&](const auto& data) { has = !data.read().points.empty(); });
   return has;
 }
 
@@ -202,7 +205,7 @@ Rows rows_of_items(std::string_view encoded, OutputBudget& budget) {
     const otlp::Attributes& attributes = resource.read().resource.read().attributes;
     const AnyValue* const service = attributes.find("service.name");
     for (const auto& items : resource.read().scopes) {
-      if (items.read().items.empty()) continue;
+      if (std::ranges::none_of(items.read().items, has_rows<Item>)) continue;
       const otlp::Scope& scope = items.read().scope.read();
       Row shared;
       shared.text("ServiceName", service == nullptr ? "" : service->to_text());
@@ -215,12 +218,8 @@ Rows rows_of_items(std::string_view encoded, OutputBudget& budget) {
         shared.optional_text("ScopeSchemaUrl", items.read().schema_url);
         shared.optional_number("ScopeDroppedAttrCount", scope.dropped_attributes_count);
       }
-      for (const auto& item : items.read().items) {
-        if constexpr (std::is_same_v<Item, otlp::Metric>) {
-          if (!has_points(item.read())) continue;
-        }
-        if (!add_rows(shared, item.read(), rows)) return {};
-      }
+      for (const auto& item : items.read().items)
+        if (has_rows(item) && !add_rows(shared, item.read(), rows)) return {};
     }
   }
   return rows.take();

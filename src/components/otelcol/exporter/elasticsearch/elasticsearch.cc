@@ -87,11 +87,15 @@ class ElasticsearchMapping final : public DocumentMapping {
     }
     document.json = otel_document(origin, span, destination);
     if (!documents.add(std::move(document))) return false;
+    if (span.events.empty()) return true;
+    // Each event reads all of the origin, even if repeated keys leave little of it in the document.
+    const size_t bytes_min =
+        (otlp::bytes_of(origin.resource.attributes) + otlp::bytes_of(origin.scope.attributes)) / 2;
     return std::ranges::all_of(span.events, [&](const auto& event) {
       const Destination of_event = route("logs", mode, origin, event.read().attributes);
-      return documents.add({.index = of_event.index,
-                            .json = otel_document(origin, span, event.read(), of_event),
-                            .is_item = false});
+      std::string json = otel_document(origin, span, event.read(), of_event);
+      return documents.budget().take(bytes_min - std::min(bytes_min, json.size())) &&
+             documents.add({.index = of_event.index, .json = std::move(json), .is_item = false});
     });
   }
 

@@ -126,7 +126,8 @@ class MetricConverter {
         }
         std::string series = fmt::format("{}\n{}", series_prefix, name);
         for (const auto& [label, value] : labels) series += fmt::format("\n{}={}", label, value);
-        if (!budget_.take(series.size())) return;
+        // The name of each point is made from the metadata.
+        if (!budget_.take(series.size() + metric.metadata.size())) return;
         const PointFrame frame{metric, name, std::move(labels), std::move(series), is_cumulative};
         add(point, frame, each);
       }

@@ -57,6 +57,8 @@ std::vector<std::string> names_of(const AnyValue* hint) {
     for (const auto name : std::views::split(hint->as_text(), ',') | std::views::take(names_max))
       names.emplace_back(trim(std::string_view(name)));
   }
+  std::ranges::sort(names);
+  names.erase(std::ranges::unique(names).begin(), names.end());
   return names;
 }
 

@@ -139,12 +139,13 @@ class DeltaToCumulative final : public Processor<Arguments> {
     return otlp::add_to(sum, total, scratch);
   }
 
-  // Two buckets that lie far apart take a megabyte until they are joined, so that memory must not
-  // last for the whole batch.
+  // Two buckets that lie far apart have many empty ones between them until they are joined, so
+  // that memory must not last for the whole batch.
   static bool add_total(otlp::ExponentialHistogramDataPoint& sum,
                         const otlp::ExponentialHistogramDataPoint& total, Scratch& scratch) {
     Scratch brief;
-    otlp::add_to(sum, total, brief);
+    otlp::limit_buckets(sum, 8 * buckets_max, brief);
+    otlp::add_to(sum, total, brief, 8 * buckets_max);
     otlp::limit_buckets(sum, buckets_max, brief);
     for (auto* const buckets : {&sum.positive.edit(), &sum.negative.edit()}) {
       for (const uint64_t count : std::exchange(buckets->bucket_counts, {}))
