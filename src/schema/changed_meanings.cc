@@ -1,6 +1,7 @@
 #include "schema/changed_meanings.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -85,6 +86,7 @@ std::string table_of_changed_meanings() {
 syntax::Diagnostics find_changed_meanings(const Schema& schema, syntax::Body body,
                                           std::string_view file) {
   syntax::Diagnostics found;
+  std::set<const ChangedMeaning*> tried;  // Each trial reads the body, and an attribute may repeat.
   for (const syntax::Statement* statement : body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
     if (attribute == nullptr) continue;
@@ -92,6 +94,7 @@ syntax::Diagnostics find_changed_meanings(const Schema& schema, syntax::Body bod
     for (const ChangedMeaning& change : changed_meanings) {
       const bool is_met = attribute->name.name == change.attribute && literal != nullptr &&
                           literal->text.contains(change.literal_has) &&
+                          tried.insert(&change).second &&
                           find_field(schema, nullptr, change.schema_has) &&
                           (change.beside.empty() || is_written(body, change.beside)) &&
                           (change.without.empty() || !is_written(body, change.without));

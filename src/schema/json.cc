@@ -229,12 +229,13 @@ bool is_given_empty(const Field& field, const void* member, syntax::Body written
   });
 }
 
-// Returns the body of the block at this index among those that `is_meant` accepts, or nothing.
+// Returns the body of the next block that `is_meant` accepts, or nothing, and goes on behind it.
 template <class IsMeant>
-syntax::Body written_block(syntax::Body written, size_t place, IsMeant is_meant) {
-  for (const syntax::Statement* statement : written) {
-    const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-    if (block != nullptr && is_meant(block->name) && place-- == 0) return block->body;
+syntax::Body take_block(syntax::Body& written, IsMeant is_meant) {
+  while (!written.empty()) {
+    const auto* block = syntax::as<syntax::BlockStatement>(*written.front());
+    written = written.subspan(1);
+    if (block != nullptr && is_meant(block->name)) return block->body;
   }
   return {};
 }
@@ -269,7 +270,7 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
     case FieldKind::block:
       if (field.type->kind == MemberKind::map)
         return map_block(field.name, *field.type, member, field.secrecy);
-      return block(field.name, *field.type, member, written_block(written, 0, is_meant));
+      return block(field.name, *field.type, member, take_block(written, is_meant));
     case FieldKind::blocks: {
       const ListOperations& list = *field.type->list;
       // The statements don't outlive this call. The debug information has none, and most blocks.
@@ -285,7 +286,7 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
       }
       for (size_t i = 0; i < list.size(member); ++i) {
         TRY(block(field.name, *field.type->element, list.element(const_cast<void*>(member), i),
-                  written_block(written, i, is_meant)));
+                  take_block(written, is_meant)));
       }
       return {};
     }
@@ -362,11 +363,12 @@ Result<> BodyWriter::alternatives(const Field& field, const void* member, syntax
   const Schema& schema = field.type->element->schema();
   for (size_t i = 0; i < list.size(member); ++i) {
     const void* element = list.element(const_cast<void*>(member), i);
+    const syntax::Body body = take_block(written, is_meant);
     for (const Field& alternative : schema.fields) {
       const void* content = alternative.member_of(element);
       if (is_zero(*alternative.type, content)) continue;
       std::string name = fmt::format("{}.{}", field.name, alternative.name);
-      TRY(block(name, *alternative.type, content, written_block(written, i, is_meant)));
+      TRY(block(name, *alternative.type, content, body));
       break;
     }
   }

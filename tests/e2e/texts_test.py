@@ -139,6 +139,7 @@ PRODUCTS = {
         listed(20_000, "locals.a#,"), listed(20_000, "a# = locals.b#\nb# = locals.a#\n"), listed(50_000, "u# = locals.h\n")),
     "long names deep in templates": nested(400, 'foreach "f" {\ncollection = []\nvar = "v"\ntemplate {\n',
                                            "locals { a = [%s] }\n" % (("a." * 900 + "a,") * 2000), "}\n}\n"),
+    "repeats of a changed setting": 'otelcol.exporter.otlp "a" { client { tls {\n%s} } }' % ("insecure=true\n" * 100_000),
     "a name over many lines": "x = " + "a.\n" * 400_000,
     "templates of one foreach": 'foreach "f" {\n' + "template {}\n" * 200_000 + "}",
     "attributes behind a long label": 'a "%s" {\n%s}' % ("x" * 1_000_000, "b=1\n" * 400_000),
@@ -247,6 +248,7 @@ class Routes(Story):
     def test_graphql_refuses_a_query_that_multiplies(self):
         steps = "".join(f"fragment f{i} on __Type {{ a: ofType {{ ...f{i + 1} }} b: ofType {{ ...f{i + 1} }} }}" for i in range(200))
         for query in ("{ __schema { types { ...f0 } } }" + steps + "fragment f200 on __Type { name }",
+                      listed(1600, "query q#{...A}") + "fragment A on Query{%s}" % listed(1600, "...f# ") + listed(1600, "fragment f# on Query{__typename}"),
                       "{" + "alloy { version } " * 10_000 + "}", "{a" * 50_000):
             request = urllib.request.Request(self.alloy.url("/graphql"), json.dumps({"query": query}).encode(),
                                              {"Content-Type": "application/json"})
@@ -340,6 +342,8 @@ class Routes(Story):
                     allow_seconds(self.alloy.child.pid, 15)
                     self.ask(path, body)
         allow_seconds(self.alloy.child.pid, 15)
+        many = {"rules": 'rule {\nsource_labels = range(200000)\naction = "drop"\n}', "labels": {str(100_000 + i): "a" for i in range(75_000)}}
+        self.assertIn('"error"', self.ask("/api/v1/relabel/try", json.dumps(many, separators=",:")))
         self.ask("/api/v1/cost/savings", json.dumps({"files": [{"name": "a.json", "text": "{" + '"filters":0,' * 200_000 + '"a":0}'}]}))
         self.assert_unharmed()
 

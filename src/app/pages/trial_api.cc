@@ -128,7 +128,10 @@ Result<std::string> try_rules(std::string_view body, EvaluationBudget& budget) {
   json.key("steps").open('[');
   size_t bytes = 0;
   for (const RelabelRule& rule : arguments.rules) {
-    bytes += bytes_after(rule, labels);
+    constexpr size_t comparisons_per_step = 64;
+    if (budget.take_steps(labels.labels().size() * rule.source_labels.size() /
+                          comparisons_per_step))
+      bytes += bytes_after(rule, labels);
     if (bytes > labels_bytes_max || !budget.look())
       return fail("this is too much to try at once: take fewer rules or shorter labels");
     const pages::RuleStep step =

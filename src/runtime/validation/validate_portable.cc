@@ -32,6 +32,8 @@ bool relies_on_stopping_early(const syntax::BinaryExpression& step) {
   const auto* with = test ? syntax::as<syntax::LiteralExpression>(*test->right) : nullptr;
   if (with == nullptr || with->literal_kind != TokenKind::null) return false;
   const std::string tested = syntax::print(*test->left);
+  constexpr size_t name_bytes_max = 1024;  // A search for a longer text can take minutes.
+  if (tested.size() > name_bytes_max) return false;
   const std::string right = syntax::print(*step.right);
   return right.contains(tested + ".") || right.contains(tested + "[");
 }

@@ -43,6 +43,7 @@ class Validator {
                        const std::vector<InputDefinition>& expected, const std::string& owner,
                        const std::string& owner_as_required);
   void check_unique(const Arguments& arguments);
+  bool may_visit(Place place);
   template <class... T>
   void refuse(Place place, fmt::format_string<T...> message, T&&... parts) {
     errors_.add(place, fmt::format(message, std::forward<T>(parts)...));
@@ -57,7 +58,15 @@ class Validator {
   // Fragments that the operation or fragment has visited.
   std::set<std::string_view> visited_fragments_;
   std::set<std::string_view> used_fragments_;  // Fragments that any operation uses.
+  size_t visits_ = 0;
 };
+
+// Each operation visits its fragments again.
+bool Validator::may_visit(Place place) {
+  constexpr size_t visits_max = 200'000;
+  if (++visits_ == visits_max) refuse(place, "the query uses its fragments too often");
+  return visits_ < visits_max && !errors_.is_full();
+}
 
 std::vector<QueryError> Validator::run() {
   check_fragments(document_, errors_);
@@ -147,7 +156,7 @@ void Validator::visit(const Fragment& fragment) {
 
 void Validator::visit(const std::vector<Selection>& selections, const TypeDefinition* parent) {
   for (const Selection& selection : selections) {
-    if (errors_.is_full()) return;
+    if (!may_visit(selection.place)) return;
     switch (selection.kind) {
       case Selection::Kind::field:
         visit_field(selection, parent);
@@ -295,6 +304,7 @@ void Validator::visit(const Arguments& arguments, const std::vector<InputDefinit
 
 void Validator::visit(const Literal& literal, const TypeReference* expected,
                       bool place_has_default) {
+  if (!may_visit(literal.place)) return;
   const TypeReference* element = literal.kind == Literal::Kind::list && expected != nullptr
                                      ? expected->element.get()
                                      : nullptr;

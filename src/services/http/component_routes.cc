@@ -33,6 +33,9 @@ ComponentHttp::Registration ComponentRoutes::add(std::string global_id, net::Han
 Task<net::ServerResponse> ComponentRoutes::handle(net::ServerRequest request,
                                                   const ComponentDirectory* directory) const {
   const std::string path = request.path.substr(prefix.size());
+  // Each search reads all components, so they only begin where an id may end.
+  constexpr ptrdiff_t searches_max = 64;
+  ptrdiff_t slashes = std::ranges::count(path, '/');
   for (size_t end = path.size(); end != std::string::npos;
        end = end == 0 ? std::string::npos : path.rfind('/', end - 1)) {
     const std::string_view id = std::string_view(path).substr(0, end);
@@ -46,7 +49,8 @@ Task<net::ServerResponse> ComponentRoutes::handle(net::ServerRequest request,
       request.path = end < path.size() ? path.substr(end) : "/";
       return call(std::move(handler), std::move(request));
     }
-    if (directory != nullptr && directory->has_component(id)) return ready({.status = 404});
+    if (slashes-- < searches_max && directory != nullptr && directory->has_component(id))
+      return ready({.status = 404});
   }
   return ready(plain_text(
       400, fmt::format("failed to parse URL path {}: invalid path\n", quote(request.path))));

@@ -74,7 +74,9 @@ struct MediaRange {
 // Returns the accepted types, the preferred ones first.
 std::vector<MediaRange> media_ranges(std::string_view accept) {
   std::vector<MediaRange> ranges;
+  constexpr size_t ranges_max = 100;
   for (const std::string_view text : split(accept, ',')) {
+    if (ranges.size() == ranges_max) break;
     const auto parts = split(text, ';');
     MediaRange range{.type = trim(parts.front())};
     for (const std::string_view part : std::span(parts).subspan(1)) {
