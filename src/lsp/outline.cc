@@ -12,7 +12,7 @@ namespace {
 using syntax::TokenKind;
 
 // The parser allows no deeper nesting, and each name or stray bracket searches all around it.
-constexpr size_t depth_max = 1000;
+constexpr size_t open_brackets_max = 1000;
 
 TokenKind closing(TokenKind open) {
   if (open == TokenKind::left_curly) return TokenKind::right_curly;
@@ -34,7 +34,7 @@ class OutlineReader {
   explicit OutlineReader(const syntax::Source& source) : text_(source.text) { scan(source); }
 
   Outline read() {
-    while (kind() != TokenKind::end_of_file && blocks_.size() < depth_max) read_statement();
+    while (kind() != TokenKind::end_of_file && blocks_.size() < open_brackets_max) read_statement();
     const auto end = static_cast<uint32_t>(text_.size());
     for (const size_t block : blocks_) {
       outline_.statements[block].extent.end = end;
@@ -193,7 +193,7 @@ bool OutlineReader::at_next_statement() const {
 
 // False if the bracket belongs to the block around the value.
 bool OutlineReader::close_bracket() {
-  const auto outermost = open_.rbegin() + std::min<ptrdiff_t>(std::ssize(open_), depth_max);
+  const auto outermost = open_.rbegin() + std::min<ptrdiff_t>(std::ssize(open_), open_brackets_max);
   const auto opening = std::ranges::find(open_.rbegin(), outermost, kind(), closing);
   if (opening == outermost) return kind() != TokenKind::right_curly;
   open_.erase(opening.base() - 1, open_.end());

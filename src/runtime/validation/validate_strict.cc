@@ -170,7 +170,7 @@ void validate_strictly(const Model& root, const ValidateOptions& options,
   StrictValidator validator(options, variables, budget, found);
   validator.mark_used(root);
   validator.check(root);
-  validator.warn_of_unused(root);
+  if (!budget.is_spent()) validator.warn_of_unused(root);
 }
 
 }  // namespace alloy::runtime
