@@ -148,6 +148,32 @@ class Kubernetes(Bounded):
         self.follow("k8s_cluster", 'metrics = {"k8s.service.endpoint.count" = {enabled = true}}')
         self.await_count("otelcol_receiver_accepted_metric_points_total", 1)
 
+    def follow_objects(self, kind, body, warning):
+        client = "" if kind == "discovery.kubernetes" else "client"
+        server = f'api_server = "{self.api.url}"'
+        self.api.put("/api/v1/namespaces", "d")
+        self.api.objects["/api/v1/namespaces"]["d"]["metadata"].pop("namespace")
+        self.start(f'{kind} "k" {{\n{body}\n{f"client {{ {server} }}" if client else server}\n}}\n', ["env", "GOMEMLIMIT=256MiB"])
+        self.wait(lambda: re.search(warning + ".*takes more than 128 MiB", self.alloy.log()))
+
+    def test_endpoints_with_many_addresses_and_ports(self):
+        addresses = [{"ip": f"127.0.{i // 250}.{i % 250}"} for i in range(3000)]
+        self.api.put("/api/v1/endpoints", "e", subsets=[{"addresses": addresses, "ports": [{"port": i + 1} for i in range(3000)]}])
+        self.follow_objects("discovery.kubernetes", 'role = "endpoints"', "an object gets no targets")
+
+    def test_a_probe_with_many_targets_and_a_long_label(self):
+        targets = {"staticConfig": {"static": [f"t{i}" for i in range(20_000)], "labels": {"a": "x" * 500_000}}}
+        self.api.put("/apis/monitoring.coreos.com/v1/probes", "p", spec={"prober": {"url": f"127.0.0.1:{free_port()}"}, "targets": targets})
+        self.follow_objects("prometheus.operator.probes", "forward_to = []", "error generating scrapeconfig")
+
+    def test_pod_logs_whose_annotations_each_container_repeats(self):
+        for i in range(300):
+            self.api.add_pod(f"p{i}")
+        path = "/apis/monitoring.grafana.com/v1alpha2/podlogs"
+        self.api.put(path, "l", spec={"selector": {}, "namespaceSelector": {}})
+        self.api.objects[path]["l"]["metadata"]["annotations"] = {f"a{i}": "x" * 100 for i in range(10_000)}
+        self.follow_objects("loki.source.podlogs", "forward_to = []", "failed to reconcile PodLogs")
+
     def test_a_quota_with_a_long_namespace_and_many_resources(self):
         share = {"namespace": "x" * 100_000, "status": {"hard": {str(i): "1" for i in range(5000)}}}
         self.api.put("/api/v1/pods", "p")

@@ -13,22 +13,21 @@ using kubernetes::Texts;
 
 namespace {
 
+// The builder moves all labels that sort behind a new one, so they come in about that order.
 void put_texts(TargetBuilder& builder, const Texts& texts, std::string_view role,
                std::string_view kind) {
-  for (const auto& [name, value] : texts) {
-    const std::string clean = sanitize_label_name(name);
-    builder.put(builder.keep(fmt::format("__meta_kubernetes_{}_{}_{}", role, kind, clean)), value);
-    builder.put(builder.keep(fmt::format("__meta_kubernetes_{}_{}present_{}", role, kind, clean)),
-                "true");
-  }
+  const std::string of_value = fmt::format("__meta_kubernetes_{}_{}_", role, kind);
+  const std::string of_presence = fmt::format("__meta_kubernetes_{}_{}present_", role, kind);
+  for (const auto& [name, value] : texts) builder.put_sanitized(of_value, name, value);
+  for (const auto& [name, value] : texts) builder.put_sanitized(of_presence, name, "true");
 }
 
 }  // namespace
 
 void put_labels_and_annotations(TargetBuilder& builder, const ObjectMeta& meta,
                                 std::string_view role) {
-  put_texts(builder, meta.labels, role, "label");
   put_texts(builder, meta.annotations, role, "annotation");
+  put_texts(builder, meta.labels, role, "label");
 }
 
 void put_object_meta(TargetBuilder& builder, const ObjectMeta& meta, std::string_view role) {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "components/shared/kubernetes/object_ceiling.h"
+
 namespace alloy::discovery::kubernetes {
 
 ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name_space,
@@ -102,7 +104,13 @@ TargetGroup ObjectStores::make_group(const std::string& key) {
     const auto object = store.find(other);
     return object == store.end() ? nullptr : object->second.get();
   });
-  group.targets = role_.make_targets(*found->second, lookup, attachments_);
+  auto targets = alloy::kubernetes::for_one_object(
+      [&] { return role_.make_targets(*found->second, lookup, attachments_); });
+  if (targets) {
+    group.targets = *std::move(targets);
+  } else {
+    refusals_.push_back(std::move(targets).error().with_context(key));
+  }
   remember(key, lookup.asked());
   return group;
 }

@@ -38,6 +38,8 @@ class ObjectStores {
       const std::function<bool(const std::string&)>& is_ready = nullptr);
   // Tells whether the last call had no memory for some object.
   bool is_memory_short() const { return room_.waiting() > 0; }
+  // Returns an error for each object that has got no targets, because they would be too large.
+  std::vector<Error> take_refusals() { return std::exchange(refusals_, {}); }
   // The groups with these sources replace those of a predecessor, and are made in any case.
   void keep_places(std::set<std::string> sources) { former_sources_ = std::move(sources); }
 
@@ -58,6 +60,7 @@ class ObjectStores {
   std::list<std::string> unmade_;
   std::unordered_map<std::string_view, std::list<std::string>::iterator> place_in_unmade_;
   std::set<std::string> former_sources_;
+  std::vector<Error> refusals_;
   static constexpr size_t group_bytes = 8 << 10;
   TargetRoom room_{group_bytes};
   // Maps the targets of an object to the objects that they depend on, and vice versa.

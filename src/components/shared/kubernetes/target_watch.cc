@@ -110,6 +110,9 @@ Task<> TargetWatch::run(StopToken stop) {
     if (!has_changed || is_waiting) continue;
     auto groups = stores_.make_groups([this](const std::string& key) { return is_ready(key); });
     report_waiting();
+    for (const Error& refusal : stores_.take_refusals())
+      options_.logger.warn("an object gets no targets",
+                           {{"resource", options_.role.type->plural}, {"err", refusal}});
     const bool is_complete = std::ranges::all_of(followed_, &Followed::is_known);
     // If listing is forbidden, an empty result isn't reported, because targets may exist.
     if (is_complete || !groups.empty()) options_.on_groups(std::move(groups));

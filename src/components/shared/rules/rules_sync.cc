@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "components/shared/kubernetes/object_ceiling.h"
 #include "net/url.h"
 #include "text/hex.h"
 
@@ -191,7 +192,8 @@ RuleGroups RulesSync::wanted_groups(const Setup& setup, const kubernetes::Object
       for (Rule& rule : group.rules)
         for (const auto& [label, value] : setup.settings.ruler.external_labels)
           rule.labels[label] = value;
-    Result<> adapted = setup.settings.adapt(resource, groups);
+    const auto adapt = [&] { return setup.settings.adapt(resource, groups); };
+    Result<> adapted = kubernetes::for_one_object(adapt).and_then(std::identity());
     if (!resource.problem.empty()) adapted = fail(resource.problem);
     if (adapted) {
       wanted.emplace(name, std::move(groups));

@@ -1,6 +1,7 @@
 #include "components/loki/source/podlogs/pod_logs.h"
 
 #include "components/loki/shared/pod_tail/pod_tailers.h"
+#include "components/shared/kubernetes/object_ceiling.h"
 #include "components/shared/target_groups.h"
 #include "services/http/component_json.h"
 
@@ -112,6 +113,28 @@ Result<Meaning> understand(const PodLogs& pod_logs) {
                  std::move(namespaces)};
 }
 
+void add_pods(const PodLogs& pod_logs, const Meaning& meaning, const ObjectWatch& cluster,
+              DiscoveredLabels meta, FoundPods& found) {
+  for (const auto& [key, object] : cluster.objects(pod_type)) {
+    const Pod& pod = static_cast<const Pod&>(*object);
+    if (!meaning.pods.matches(pod.meta.labels)) continue;
+    const auto* name_space = cluster.find<Namespace>(namespace_type, pod.meta.name_space);
+    if (name_space == nullptr || !meaning.namespaces.matches(name_space->meta.labels)) continue;
+    PodInfo& info = found.info.pods.emplace_back();
+    info.name_space = pod.meta.name_space;
+    info.name = pod.meta.name;
+    const LabelSet of_pod = labels_of_pod(pod_logs, pod, *name_space);
+    // The init containers first; a Pod has them last.
+    for (const bool is_init : {true, false}) {
+      for (const Container& container : pod.containers) {
+        if (container.is_init != is_init) continue;
+        add_container(pod_logs, container, labels_of_container(pod_logs, pod, container, of_pod),
+                      *meaning.rules, meta, info, found.targets);
+      }
+    }
+  }
+}
+
 }  // namespace
 
 constinit const kubernetes::ObjectType pod_logs_type =
@@ -129,23 +152,13 @@ FoundPods find_pods(const PodLogs& pod_logs, const kubernetes::ObjectWatch& clus
     found.info.reconcile_error = meaning.error().message();
     return found;
   }
-  for (const auto& [key, object] : cluster.objects(pod_type)) {
-    const Pod& pod = static_cast<const Pod&>(*object);
-    if (!meaning->pods.matches(pod.meta.labels)) continue;
-    const auto* name_space = cluster.find<Namespace>(namespace_type, pod.meta.name_space);
-    if (name_space == nullptr || !meaning->namespaces.matches(name_space->meta.labels)) continue;
-    PodInfo& info = found.info.pods.emplace_back();
-    info.name_space = pod.meta.name_space;
-    info.name = pod.meta.name;
-    const LabelSet of_pod = labels_of_pod(pod_logs, pod, *name_space);
-    // The init containers first; a Pod has them last.
-    for (const bool is_init : {true, false}) {
-      for (const Container& container : pod.containers) {
-        if (container.is_init != is_init) continue;
-        add_container(pod_logs, container, labels_of_container(pod_logs, pod, container, of_pod),
-                      *meaning->rules, meta, info, found.targets);
-      }
-    }
+  // One resource may select all pods of a large cluster.
+  const auto with_pods = for_one_object([&] { add_pods(pod_logs, *meaning, cluster, meta, found); },
+                                        4 * object_bytes_max);
+  if (!with_pods) {
+    found.targets = {};
+    found.info.pods = {};
+    found.info.reconcile_error = with_pods.error().message();
   }
   return found;
 }

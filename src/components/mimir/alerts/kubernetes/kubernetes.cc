@@ -2,6 +2,7 @@
 // AlertmanagerConfig resources of a Kubernetes cluster.
 #include "base/error_context.h"
 #include "components/mimir/alerts/kubernetes/alertmanager_config.h"
+#include "components/shared/kubernetes/object_ceiling.h"
 #include "components/shared/kubernetes/reconciler.h"
 #include "components/shared/rules/ruler_api.h"
 #include "components/shared/yaml_writer.h"
@@ -206,7 +207,10 @@ void Alerts::read_resources(const Setup& setup, State& state,
     const auto& resource = static_cast<const AlertmanagerConfig&>(*object);
     const std::string& place = resource.meta.name_space;
     if (cluster.find<kubernetes::Namespace>(kubernetes::namespace_type, place) == nullptr) continue;
-    auto added = read_addition(resource, setup.strategy, **setup.base, state.secrets);
+    const auto read = [&] {
+      return read_addition(resource, setup.strategy, **setup.base, state.secrets);
+    };
+    auto added = kubernetes::for_one_object(read).and_then(std::identity());
     if (added) {
       additions.emplace(key, *std::move(added));
       continue;

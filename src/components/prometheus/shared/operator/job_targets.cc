@@ -19,6 +19,15 @@ scrape::TargetDefaults target_defaults_of(const ScrapeJob& job) {
           .relabel_rules = compile_rules(job.rules)};
 }
 
+size_t bytes_of_static_targets(std::span<const ScrapeJob> jobs) {
+  size_t bytes = 0;
+  for (const ScrapeJob& job : jobs)
+    for (const StaticTargets& group : job.statics)
+      for (const auto& [name, value] : group.labels)
+        bytes += group.addresses.size() * (sizeof(uint64_t) + name.size() + value.size());
+  return bytes;
+}
+
 JobTargets::JobTargets(const ScrapeJob& job) : defaults_(target_defaults_of(job)) {
   for (const StaticTargets& group : job.statics) {
     for (const std::string& address : group.addresses) {

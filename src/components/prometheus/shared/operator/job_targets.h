@@ -15,6 +15,7 @@ namespace alloy::prometheus::operators {
 // Returns null for no rules.
 RelabelRulesPointer compile_rules(const std::vector<JobRule>& rules);
 scrape::TargetDefaults target_defaults_of(const ScrapeJob& job);
+size_t bytes_of_static_targets(std::span<const ScrapeJob> jobs);
 
 class JobTargets {
  public:

@@ -5,6 +5,7 @@
 
 #include "base/mutex.h"
 #include "base/text.h"
+#include "components/shared/kubernetes/object_ceiling.h"
 #include "components/shared/measure_load.h"
 #include "services/cluster/shared_work.h"
 #include "services/http/component_json.h"
@@ -276,9 +277,16 @@ Task<> Operator::reconcile(Session* session, StopToken stop) {
 }
 
 void Operator::make_jobs(Session& session, Known& known) {
-  MadeJobs made = kind_.make_jobs(*known.monitor, {.arguments = session.setup->arguments,
-                                                   .secrets = session.secrets,
-                                                   .allows_files = session.setup->allows_files});
+  auto within_ceiling = kubernetes::for_one_object([&] {
+    MadeJobs made = kind_.make_jobs(*known.monitor, {.arguments = session.setup->arguments,
+                                                     .secrets = session.secrets,
+                                                     .allows_files = session.setup->allows_files});
+    // These targets are made later, and each of them repeats the labels of its group.
+    MemoryCeiling::require(bytes_of_static_targets(made.jobs));
+    return made;
+  });
+  MadeJobs made = within_ceiling ? *std::move(within_ceiling)
+                                 : MadeJobs{.errors = {std::move(within_ceiling).error()}};
   known.waits_for_secrets = session.secrets.has_missing();
   if (known.waits_for_secrets) return;
   const auto& meta = known.monitor->meta;

@@ -1,0 +1,19 @@
+// Limits what one object of a cluster becomes. Whoever may write an object can make its parts
+// multiply, and it would be there again at each start.
+#pragma once
+
+#include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_share.h"
+
+namespace alloy::kubernetes {
+
+inline constexpr uint64_t object_bytes_max = 256 << 20;
+
+// Returns the result of the work on one object, or an error that names the ceiling.
+auto for_one_object(auto work, uint64_t bytes_max = object_bytes_max) {
+  constexpr uint64_t object_bytes_min = 32 << 20;
+  const uint64_t share = bytes_of_share({.parts = 2, .bytes_max = bytes_max});
+  return under_ceiling(std::max(share, object_bytes_min), work);
+}
+
+}  // namespace alloy::kubernetes
