@@ -108,6 +108,14 @@ class RepeatedTexts(Story):
         span = b"".join(attribute(9, b"http.%06d" % i, b"") for i in range(200_000)) + field(11, b"") * 100_000
         self.push_within(20, "traces", "connector.spanmetrics", arguments + f"output {{ metrics = {NOP} }}", request(field(2, span)))
 
+    def test_a_policy_that_searches_a_long_resource_of_many_spans(self):
+        policy = 'type = "string_attribute"\nstring_attribute {\nkey = "k"\nvalues = [".*health.*"]\nenabled_regex_matching = true\n}'
+        port = self.push("traces", "processor.tail_sampling", f'decision_wait = "3s"\npolicy {{\nname = "a"\n{policy}\n}}\noutput {{ traces = {NOP} }}', [], limit="off")
+        allow_seconds(self.alloy.child.pid, 10)
+        for _ in range(10):
+            self.assertEqual(post(port, "/v1/traces", request(field(2, field(1, b"t" * 16)) * 3000, attribute(1, b"k", b"he" * (MIB // 2)))), 200)
+        eventually(lambda: self.alloy.metric_sum("otelcol_processor_tail_sampling_global_count_traces_sampled_total") >= 1, 60)
+
     def test_a_long_series_that_is_due_for_countless_short_lines(self):
         pages = [b'a{x="%s"} 1\n' % (LONG * 4), b"b 1\n" * 300_000 + b"# %s\n" % (LONG * 4)]
         scrapes = []
@@ -129,7 +137,7 @@ class RepeatedTexts(Story):
         allow_seconds(self.alloy.child.pid, 15)
         for port in ports:
             with eventually(lambda: socket.create_connection(("127.0.0.1", port), 120)) as sender:
-                sender.sendall(b"3 <1>x" * 1_000_000)
+                sender.sendall(b"3 <1>x" * 1_000_000 + b"\n" + b"2 <1x\n" * 500_000)
                 sender.shutdown(socket.SHUT_WR)
                 sender.recv(1)
         self.assertEqual(self.alloy.stop(), 0)

@@ -42,7 +42,9 @@ Result<> check_parser() {
 }
 
 std::string fingerprint_of(const std::string& statement) {
-  if (!parser()) return "";
+  // The library recurses for each UNION and each operator, without a limit for some of them.
+  constexpr size_t statement_bytes_max = 256 << 10;
+  if (!parser() || statement.size() > statement_bytes_max) return "";
   const Parser& library = *parser();
   const PgQueryFingerprintResult result = library.fingerprint(statement.c_str());
   std::string text =

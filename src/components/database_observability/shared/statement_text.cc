@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <set>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -255,11 +256,11 @@ constexpr std::array<std::string_view, 10> before_signs = {
     "(", ",", "+", "-", ">=", "is", "<=", "=", "<", ">"};
 
 // Names that the statement gives itself: WITH name AS (...).
-std::vector<std::string> own_names(const std::vector<Token>& tokens) {
-  std::vector<std::string> names;
+std::set<std::string> own_names(const std::vector<Token>& tokens) {
+  std::set<std::string> names;
   for (size_t i = 1; i + 1 < tokens.size(); ++i)
     if (keyword(tokens[i]) == "AS" && tokens[i + 1].source == "(" && is_name(tokens[i - 1]))
-      names.emplace_back(tokens[i - 1].name);
+      names.emplace(tokens[i - 1].name);
   return names;
 }
 
@@ -277,7 +278,7 @@ std::vector<Token> read_tokens(std::string_view statement, Dialect dialect) {
 
 std::vector<std::string> tables_of(std::string_view statement, Dialect dialect) {
   const std::vector<Token> tokens = read_tokens(statement, dialect);
-  const std::vector<std::string> own = own_names(tokens);
+  std::set<std::string> seen = own_names(tokens);
   std::vector<std::string> tables;
   for (size_t i = 0; i < tokens.size(); ++i) {
     const std::string word = keyword(tokens[i]);
@@ -289,7 +290,7 @@ std::vector<std::string> tables_of(std::string_view statement, Dialect dialect) 
       std::string table = read_table(tokens, at);
       const bool is_function =
           word != "INTO" && word != "TABLE" && at < tokens.size() && tokens[at].source == "(";
-      if (!table.empty() && !is_function && !contains(own, table) && !contains(tables, table))
+      if (!table.empty() && !is_function && seen.insert(table).second)
         tables.push_back(std::move(table));
       if (word != "FROM" || is_function) break;
       // "FROM a x, b AS y": aliases, then the next one.

@@ -204,6 +204,7 @@ std::optional<Buckets> Buckets::from(const NativeHistogram& histogram) {
                   .negative = *std::move(negative),
                   .bounds = histogram.custom_bounds};
   if (!buckets.is_valid()) return std::nullopt;
+  limit_size(buckets);
   return buckets;
 }
 

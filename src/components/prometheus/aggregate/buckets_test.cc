@@ -49,6 +49,15 @@ TEST_CASE("buckets are merged in their order, and a sum of very many gets a lowe
   }
 }
 
+TEST_CASE("a single histogram with very many buckets gets a lower resolution too") {
+  Buckets::Side many;
+  for (int32_t index = 0; index < 50'000; ++index) many.push_back({index, 1});
+  const auto read = Buckets::from(with_buckets(many).to_native());
+  REQUIRE(read);
+  CHECK(read->positive.size() <= Buckets::buckets_max);
+  CHECK(read->count == 50'000);
+}
+
 TEST_CASE("a histogram with too many custom buckets is refused") {
   NativeHistogram native;
   native.schema = NativeHistogram::custom_buckets_schema;

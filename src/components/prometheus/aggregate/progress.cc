@@ -30,6 +30,17 @@ bool continues(const Progress& later, const Progress& earlier) {
          later.sent_ms >= earlier.sent_ms && later.sent.size() >= earlier.sent.size();
 }
 
+// Each interval between two samples gets a copy of the buckets. A usual histogram has at most 160.
+bool is_too_large_to_copy(const Amount& amount, const auto& span, const Timing& timing) {
+  constexpr int64_t usual_buckets_max = 512;
+  constexpr int64_t copied_buckets_max = 16'384;
+  if (!amount.histogram) return false;
+  const int64_t buckets =
+      std::ssize(amount.histogram->positive) + std::ssize(amount.histogram->negative);
+  return buckets > usual_buckets_max &&
+         (span.to_ms - span.from_ms) / timing.interval_ms > copied_buckets_max / buckets;
+}
+
 }  // namespace
 
 bool Amount::add(const Amount& other) {
@@ -90,7 +101,8 @@ Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
   if (const int64_t reach_ms = timing.reach_ms(span.step_ms); span.to_ms - from_ms > reach_ms)
     skip_until(std::clamp(span.arrived_ms, span.to_ms - future_max_ms, span.to_ms) - reach_ms);
   // An absurd increase spoils only one interval.
-  if (increase.value > exact_count_max) from_ms = span.to_ms - 1;
+  if (increase.value > exact_count_max || is_too_large_to_copy(increase, span, timing))
+    from_ms = span.to_ms - 1;
   while (from_ms < span.to_ms) {
     const int64_t end_ms = timing.end_from(std::max(from_ms + 1, first_point_ms));
     const Amount part = increase.take(share_of(end_ms - from_ms, span.to_ms - from_ms));
@@ -113,7 +125,9 @@ void Progress::trace_own(Amount before, Amount increase, Amount after, Span span
   if (!own_points.empty() && own_points.back().is_provisional) own_points.pop_back();
   if (is_first || is_reset) own_points.push_back({from_ms, before.copy()});
   if (is_reset) before = {};
-  const int64_t oldest_ms = std::max(from_ms, span.to_ms - timing.reach_ms(span.step_ms));
+  const int64_t reach_ms =
+      is_too_large_to_copy(after, span, timing) ? 0 : timing.reach_ms(span.step_ms);
+  const int64_t oldest_ms = std::max(from_ms, span.to_ms - reach_ms);
   for (int64_t end_ms = timing.end_from(oldest_ms + 1); end_ms < span.to_ms;
        end_ms += timing.interval_ms) {
     before.add(increase.take(share_of(end_ms - from_ms, span.to_ms - from_ms)));

@@ -62,10 +62,12 @@ void MetadataTable::forget_unused() {
 void MetadataTable::learn(std::span<const SeriesMetadata> metadata) {
   const SeriesMetadata* before = nullptr;
   const FamilyMetadata* content = nullptr;
+  bool has_forgotten = false;  // That copies all texts, however short the new ones are.
   for (const SeriesMetadata& fresh : metadata) {
     // The series of a family come together.
     if (before == nullptr || before->metadata != fresh.metadata) {
-      if (is_full() && news_ > contents_->size() / 4) forget_unused();
+      if (is_full() && news_ > contents_->size() / 4 && !std::exchange(has_forgotten, true))
+        forget_unused();
       content = intern(fresh.metadata);
     }
     before = &fresh;

@@ -31,13 +31,12 @@ Result<> each_span(Trace& trace, const otlp::UsedFields& used, const Look& look)
 
 // Tells whether `matches(context)` is true for any span.
 template <class Predicate>
-Matches any_span(otlp::UsedFields used, Predicate matches, bool is_inverted = false) {
-  return [used = std::move(used), matches = std::move(matches),
-          is_inverted](Trace& trace) -> Result<bool> {
+Matches any_span(otlp::UsedFields used, Predicate matches) {
+  return [used = std::move(used), matches = std::move(matches)](Trace& trace) -> Result<bool> {
     bool found = false;
     TRY(each_span(trace, used,
                   [&](const ottl::Context& context) { found = found || matches(context); }));
-    return found != is_inverted;
+    return found;
   };
 }
 template <class Member, class Predicate>
@@ -52,14 +51,23 @@ template <class Predicate>
 Matches any_attribute(const std::string& key, bool is_inverted, Predicate matches) {
   otlp::UsedFields used;
   used.add_attribute(&Span::attributes, key);
-  return any_span(
-      std::move(used),
-      [key, matches = std::move(matches)](const ottl::Context& context) {
-        const AnyValue* of_resource = context.resource->read().attributes.find(key);
-        const AnyValue* of_span = context.span->read().attributes.find(key);
-        return (of_resource && matches(*of_resource)) || (of_span && matches(*of_span));
-      },
-      is_inverted);
+  return [used = std::move(used), key, matches = std::move(matches),
+          is_inverted](Trace& trace) -> Result<bool> {
+    bool found = false;
+    const auto look = [&](const otlp::Attributes& attributes) {
+      const AnyValue* value = found ? nullptr : attributes.find(key);
+      found = found || (value != nullptr && matches(*value));
+    };
+    // Thousands of spans may share a long value, so each resource is only searched once.
+    const char* last_resource = nullptr;
+    TRY(each_span(trace, used, [&](const ottl::Context& context) {
+      const char* const resource = context.resource->encoded().data();
+      if (std::exchange(last_resource, resource) != resource)
+        look(context.resource->read().attributes);
+      if (!found) look(context.span->read().attributes);
+    }));
+    return found != is_inverted;
+  };
 }
 
 Matches latency(const LatencyArguments& arguments) {
