@@ -7,13 +7,13 @@
 
 namespace alloy::kubernetes {
 
-inline constexpr uint64_t object_bytes_max = 256 << 20;
+inline constexpr uint64_t made_bytes_max = 256 << 20;
 
 // Returns the result of the work on one object, or an error that names the ceiling.
-auto for_one_object(auto work, uint64_t bytes_max = object_bytes_max) {
-  constexpr uint64_t object_bytes_min = 32 << 20;
+auto for_one_object(auto work, uint64_t bytes_max = made_bytes_max) {
+  constexpr uint64_t made_bytes_min = 32 << 20;
   const uint64_t share = bytes_of_share({.parts = 2, .bytes_max = bytes_max});
-  return under_ceiling(std::max(share, object_bytes_min), work);
+  return under_ceiling(std::max(share, made_bytes_min), work);
 }
 
 }  // namespace alloy::kubernetes

@@ -154,7 +154,7 @@ FoundPods find_pods(const PodLogs& pod_logs, const kubernetes::ObjectWatch& clus
   }
   // One resource may select all pods of a large cluster.
   const auto with_pods = for_one_object([&] { add_pods(pod_logs, *meaning, cluster, meta, found); },
-                                        4 * object_bytes_max);
+                                        4 * made_bytes_max);
   if (!with_pods) {
     found.targets = {};
     found.info.pods = {};
