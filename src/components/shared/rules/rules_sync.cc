@@ -193,7 +193,8 @@ RuleGroups RulesSync::wanted_groups(const Setup& setup, const kubernetes::Object
         for (const auto& [label, value] : setup.settings.ruler.external_labels)
           rule.labels[label] = value;
     const auto adapt = [&] { return setup.settings.adapt(resource, groups); };
-    Result<> adapted = kubernetes::for_one_object(adapt).and_then(std::identity());
+    const auto fitting = kubernetes::for_one_object(adapt);
+    Result<> adapted = fitting ? *fitting : std::unexpected(fitting.error());
     if (!resource.problem.empty()) adapted = fail(resource.problem);
     if (adapted) {
       wanted.emplace(name, std::move(groups));

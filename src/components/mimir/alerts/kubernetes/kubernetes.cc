@@ -210,7 +210,8 @@ void Alerts::read_resources(const Setup& setup, State& state,
     const auto read = [&] {
       return read_addition(resource, setup.strategy, **setup.base, state.secrets);
     };
-    auto added = kubernetes::for_one_object(read).and_then(std::identity());
+    auto fitting = kubernetes::for_one_object(read);
+    Result<Addition> added = fitting ? *std::move(fitting) : std::unexpected(fitting.error());
     if (added) {
       additions.emplace(key, *std::move(added));
       continue;
