@@ -53,6 +53,8 @@ class TrialJudge {
     }
   }
 
+  const EvaluationBudget& budget() const { return budget_; }
+
   // Returns the ids of the components whose arguments are in the text, wherever the id occurs.
   std::set<std::string, std::less<>> known_components() const {
     std::set<std::string, std::less<>> known;
@@ -214,7 +216,7 @@ class TrialJudge {
     return error;
   }
 
-  EvaluationBudget budget_;
+  EvaluationBudget budget_{runtime::validation_limits};
   std::vector<Text> texts_;
   std::vector<Block> blocks_;  // Each comes before those within it.
   // The configuration defines these names: declares, imports and the variables of foreach.
@@ -240,6 +242,11 @@ syntax::Diagnostics find_errors_by_loading(const runtime::ConfigSource& source,
                                .stability_min = options.stability_min,
                                .community_enabled = options.community_enabled};
   const TrialJudge judge(configuration, options);
+  if (judge.budget().is_spent()) {
+    syntax::Diagnostics refusal;
+    refusal.add_error({.file = configuration.files.front()->name}, judge.budget().refusal());
+    return refusal;
+  }
   testing::TestedConfig trial(context, real_clock().wall());
   trial.doubles().apply_start_rules(judge.known_components());
   const runtime::LoadResult loaded = trial.load(configuration);

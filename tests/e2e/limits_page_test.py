@@ -35,7 +35,7 @@ LIMITS = [
     ("archives that one component", "components/shared/file_tail/decoding", "turns_max"),
     ("nodes of ZooKeeper", "components/discovery/shared", "nodes_max paths_bytes_max"),
     ("a statement of PostgreSQL", "components/database_observability/postgres", "statement_bytes_max"),
-    ("rules or receivers that one object", "components/shared/kubernetes", "made_bytes_min"),
+    ("rules or receivers that one Kubernetes", "components/shared/kubernetes", "made_bytes_min"),
     ("levels of an answer of MongoDB", "components/prometheus/exporter/mongodb", "levels_max"),
     ("joins in a plan of MySQL", "components/database_observability/mysql", "joins_max"),
     ("a list of a discovery", "components/shared/clouds", "pages_max"),

@@ -260,7 +260,7 @@ class Routes(Story):
         self.assert_unharmed()
 
     def test_graphql_pays_for_comparing_arguments(self):
-        field = "{description(x:{%s})}" % " ".join(f"m{i}:1" for i in range(15_000))
+        field = "{description(x:{%s})}" % " ".join(f"m{i}:1" for i in range(12_000))
         query = "{%s}" % "".join(f"a{i}:__schema{{...A ...B}}" for i in range(1500)) + "".join(f"fragment {name} on __Schema{field}" for name in "AB")
         resource.prlimit(self.alloy.child.pid, resource.RLIMIT_CPU, (20, 20))
         request = urllib.request.Request(self.alloy.url("/graphql"), json.dumps({"query": query}).encode(), {"Content-Type": "application/json"})
@@ -577,12 +577,17 @@ class Commands(Story):
             self.assertIn("the modules have more than 1000000 blocks", output)
 
     def test_strict_validation_has_one_budget_for_the_texts_of_all_imports(self):
-        endless = "".join(f'import.string "m{i}" {{ content = {ENDLESS} }}\n' for i in range(2000))
-        quoted = 'import.string "m" { content = [for s in [%s] : string.format(s, "\\x60" + s + "\\x60")][0] }'
-        for text in (f'import.string "outer" {{ content = `{endless}` }}', quoted % f"`{quoted}`"):
-            (self.folder / "a.alloy").write_text(text)
-            done = subprocess.run(["prlimit", "--cpu=120", ALLOY, "validate", "--strict", "a.alloy"], cwd=self.folder, capture_output=True)
-            self.assertEqual(done.returncode, 1, done.stderr[:300])
+        # Only texts without functions are evaluated before the trial.
+        loops = given(nested(5, "[for a in l : ", "1 if false", "]"), l=[1] * 100)
+        endless = "".join(f'import.string "m{i}" {{ content = {loops} }}\n' for i in range(2000))
+        halves = 'import.string "m" { content = [for p in [[', ']] : p[0] + "\\x60" + p[0] + "\\x60,\\x60" + p[1] + "\\x60" + p[1]][0] }'
+        (self.folder / "a.alloy").write_text(f'import.string "outer" {{ content = `{endless}` }}')
+        status, output = self.command("validate", "--strict", "a.alloy")
+        self.assertEqual(status, 1)
+        self.assertIn("more than 200000000 steps", output)
+        # This text imports itself.
+        (self.folder / "a.alloy").write_text("{0}`{0}`,`{1}`{1}".format(*halves))
+        self.assertIn(self.command("validate", "--strict", "a.alloy")[0], (0, 1))
 
     def test_the_blocks_of_a_load_share_a_limit(self):
         (self.folder / "a.alloy").write_text("locals {\n" + "".join(

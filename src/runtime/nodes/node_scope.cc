@@ -1,10 +1,12 @@
 #include "runtime/nodes/node_scope.h"
 
 #include <algorithm>
+#include <map>
 
 #include <fmt/ranges.h>
 
 #include "runtime/graph/blocks.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::runtime {
 namespace {
@@ -26,22 +28,22 @@ bool is_unusable(const Node& node, std::string_view export_name) {
   return node.is_switched_off() || node.is_left_behind() || node.lacks_export(export_name);
 }
 
-// Returns a copy of `object` with `value` inserted at the nested key `path`.
-Value insert(const Value& object, Path path, Value value) {
-  if (path.empty()) return value;
-  std::vector<Object::Member> members;
-  Value inner;
-  if (object.is_object()) {
-    for (const auto& member : object.as_object()->members()) {
-      if (member.key == path.front())
-        inner = member.value;
-      else
-        members.push_back(member);
+// The values of nodes by the names in their ids.
+struct NameTree {
+  Value own;
+  std::map<std::string_view, NameTree> inner;
+
+  Value as_value() const {
+    if (inner.empty()) return own;
+    std::vector<Object::Member> members;
+    if (own.is_object()) {
+      for (const Object::Member& member : own.as_object()->members())
+        if (!inner.contains(member.key)) members.push_back(member);
     }
+    for (const auto& [name, tree] : inner) members.push_back({std::string(name), tree.as_value()});
+    return Value::object(Object::sorted(std::move(members)));
   }
-  members.push_back({std::string(path.front()), insert(inner, path.subspan(1), std::move(value))});
-  return Value::object(Object::sorted(std::move(members)));
-}
+};
 
 }  // namespace
 
@@ -103,16 +105,22 @@ std::string NodeScope::lacking_path() const {
 }
 
 Value NodeScope::siblings(std::string_view first) const {
-  Value object;
+  constexpr uint64_t steps_per_node = 8;
+  EvaluationBudget* const budget = ThreadBudget::current();
+  NameTree root;
   const std::vector<NodePointer>& nodes = binding_->references;
   for (auto at = std::ranges::lower_bound(nodes, first, {}, &Node::id); at != nodes.end(); ++at) {
     if (!(*at)->id().starts_with(first)) break;
+    if (budget != nullptr && !budget->take_steps(steps_per_node)) break;
     const auto names = (*at)->path();
     if (names.front() != first || is_unusable(**at, "")) continue;
-    if (auto value = (*at)->value())
-      object = insert(object, Path(names).subspan(1), *std::move(value));
+    auto value = (*at)->value();
+    if (!value) continue;
+    NameTree* tree = &root;
+    for (const std::string_view name : Path(names).subspan(1)) tree = &tree->inner[name];
+    tree->own = *std::move(value);
   }
-  return object;
+  return root.as_value();
 }
 
 const Node* NodeScope::node_at(Path path) const {

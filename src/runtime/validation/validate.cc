@@ -355,8 +355,7 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
 }
 
 Diagnostics validate(const ConfigSource& source, const ValidateOptions& options) {
-  EvaluationBudget budget(
-      {.steps = 10 * EvaluationLimits().steps, .bytes = 2 * EvaluationLimits().bytes});
+  EvaluationBudget budget(validation_limits);
   return validate(source, options, budget);
 }
 

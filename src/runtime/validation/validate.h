@@ -43,6 +43,9 @@ struct ValidateOptions {
   bool hides_machine = false;
 };
 
+// The limits for commands, which allow several times the work of one block in a load.
+inline constexpr EvaluationLimits validation_limits = {.steps = 10 * EvaluationLimits().steps,
+                                                       .bytes = 2 * EvaluationLimits().bytes};
 // The limits for an interactive check, in the web pages or in an editor.
 inline constexpr EvaluationLimits check_limits = {.steps = 5'000'000, .bytes = 64 << 20};
 inline constexpr Duration check_time_max = std::chrono::seconds(10);
@@ -51,7 +54,7 @@ inline constexpr Duration check_time_max = std::chrono::seconds(10);
 // is spent, the check ends with an error that says so.
 syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
                              EvaluationBudget& budget);
-// This overload is for commands. Its budget allows several times the work of a load.
+// This overload is for commands.
 syntax::Diagnostics validate(const ConfigSource& source, const ValidateOptions& options);
 
 // Gives the errors of a failed load the notes that strict validation has for their lines.
