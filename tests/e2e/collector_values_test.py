@@ -1,6 +1,7 @@
 """Expects the values of the Collector 0.158 from scrapes, files, the environment and pods."""
 import json
 import os
+import re
 import unittest
 import unittest.mock
 import urllib.parse
@@ -9,7 +10,7 @@ from collector_files_test import Recorder
 from collector_rules_test import ONE_LOG, RulesStory, pipeline, values
 from collector_test import NO_METRICS, attributes
 from kubernetes_api import KubernetesApi
-from peers import eventually
+from peers import eventually, free_port
 
 
 class Scrapes(RulesStory):
@@ -109,6 +110,34 @@ class Files(RulesStory):
             log.write(b"A 3;\r\n")
         self.run_collector(self.receiver(settings), NO_METRICS)
         self.assertEqual(self.bodies_until("A 3;"), ["A 3;"])
+
+    def test_output_operators_write_records_and_end_their_way(self):
+        self.write("in", '{"n":1}\nend\n')
+        operators = [{"type": "router", "routes": [{"expr": 'body == "end"', "output": "noop"}], "default": "json_parser"},
+                     {"type": "json_parser", "parse_to": "body", "output": ["stdout", "plain", "formatted"]},
+                     {"type": "stdout"}, {"type": "file_output", "id": "plain", "path": f"{self.folder}/plain"},
+                     {"type": "file_output", "id": "formatted", "path": f"{self.folder}/formatted",
+                      "format": '{{.Timestamp}} {{.Body.n}} {{index .Attributes "log.file.name"}}\n'},
+                     {"type": "noop"}]
+        config = self.receiver("operators: " + json.dumps(operators))
+        self.assertEqual(self.check(config.replace("[health_check]", "[]"), PORT="1"), (0, ""))
+        self.assertFalse((self.folder / "plain").exists())
+        self.run_collector(config, NO_METRICS)
+        self.assertEqual(self.bodies_until("end"), ["end"])
+        line = (self.folder / "plain").read_text()
+        self.assertRegex(line, r'^{"observed_timestamp":"2[^"]+Z","timestamp":"0001-01-01T00:00:00Z","body":{"n":1},'
+                               r'"attributes":{"log.file.name":"in"},"severity":0,"scope_name":""}\n$')
+        self.assertIn(line, self.collector.log())
+        self.assertEqual((self.folder / "formatted").read_text(), "0001-01-01 00:00:00 +0000 UTC 1 in\n")
+        self.assertEqual((self.folder / "plain").stat().st_mode & 0o777, 0o600)
+
+    def test_a_record_that_an_output_operator_cannot_write_is_counted(self):
+        self.write("in", "lost\n")
+        own = free_port()
+        self.run_collector(self.receiver(f"operators: [{{type: file_output, path: {self.folder}/no/folder}}]"),
+                           f"--set=service.telemetry.metrics.address=127.0.0.1:{own}")
+        eventually(lambda: re.search(r"\notelcol_receiver_dropped_log_records{.*} 1\n", self.get(own, "/metrics")[1]))
+        self.assertIn("no such file or directory", self.collector.log().lower())
 
     def test_an_unknown_behaviour_is_a_warning(self):
         status, said = self.check(self.receiver("max_log_size_behavior: cut").replace("[health_check]", "[]"))

@@ -13,6 +13,7 @@ namespace alloy {
 
 namespace go_template {
 class Data;
+class Value;
 struct Allowance;
 struct Program;
 }  // namespace go_template
@@ -27,6 +28,10 @@ class TextTemplate {
   // Appends what the template makes of the data. Executions with the same `shared_steps`, which
   // begins at 0, share one limit for what they take beyond a few steps each.
   Result<> execute(const go_template::Data& data, std::string& out,
+                   go_template::Allowance* allowance = nullptr,
+                   size_t* shared_steps = nullptr) const;
+  // The same for a "." whose members aren't only texts.
+  Result<> execute(const go_template::Value& dot, std::string& out,
                    go_template::Allowance* allowance = nullptr,
                    size_t* shared_steps = nullptr) const;
 

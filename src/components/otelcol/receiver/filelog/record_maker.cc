@@ -8,6 +8,7 @@
 #include "components/otelcol/shared/operators/batch_encoding.h"
 #include "components/otelcol/shared/telemetry_builder.h"
 #include "components/shared/line_joiner.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "schema/encode.h"
 
 namespace alloy::otelcol::receiver_filelog {
@@ -49,8 +50,9 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   given.exclude_older_than = given.poll_interval = {};
   given.ordering_criteria.reset();
   if (given_ && equal(given, *given_)) return {};
-  const operators::OperatorContext around{options_.clock, options_.logger,
-                                          options_.services.find<MemoryBudget>(), &failures_};
+  const operators::OperatorContext around{
+      options_.clock, options_.logger, options_.services.find<MemoryBudget>(),
+      &failures_,     nullptr,         options_.services.find<outgoing::StoredData>()};
   auto rules = std::make_shared<Rules>();
   rules->arguments = arguments;
   rules->arguments.output = {};

@@ -7,6 +7,7 @@
 #include "components/otelcol/shared/operators/operator_failures.h"
 #include "components/otelcol/shared/receiving/listening_receiver.h"
 #include "components/shared/listener.h"
+#include "components/shared/outgoing/storage/stored_data.h"
 #include "values/same_value.h"
 
 namespace alloy::otelcol::operators {
@@ -80,8 +81,9 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
     if (chain_ && records == records_) return {};
     const Services& services = this->options().services;
     TRY(auto added, AddedAttributes::compile(records.attributes, records.resource));
-    TRY(auto chain, Chain::create(records.operators, {this->clock(), this->logger(),
-                                                      services.find<MemoryBudget>(), &failures_}));
+    TRY(auto chain, Chain::create(records.operators,
+                                  {this->clock(), this->logger(), services.find<MemoryBudget>(),
+                                   &failures_, nullptr, services.find<outgoing::StoredData>()}));
     added_ = std::move(added);
     chain_ = std::move(chain);
     records_ = records;

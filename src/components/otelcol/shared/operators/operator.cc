@@ -88,7 +88,8 @@ Result<OperatorPointer> make_operator(const ObjectPointer& object, const Operato
   Settings settings(object);
   const std::string type = settings.text("type");
   if (type.empty()) return fail("missing required field 'type'", ErrorKind::invalid);
-  for (const auto types : {parser_types(), transformer_types(), combining_types()}) {
+  for (const auto types :
+       {parser_types(), transformer_types(), combining_types(), output_types()}) {
     for (const OperatorType& known : types) {
       if (known.name != type) continue;
       auto made = known.make(settings, around);

@@ -18,6 +18,10 @@
 #include "components/otelcol/shared/operators/settings.h"
 #include "signals/delivery.h"
 
+namespace alloy::outgoing {
+class StoredData;
+}
+
 namespace alloy::otelcol::operators {
 
 // Records that are worked on together, and the memory that they lie in.
@@ -102,6 +106,7 @@ struct OperatorContext {
   OperatorFailures* failures = nullptr;
   // It gathers what only `validate --strict` reports, and is used only while operators are created.
   std::vector<std::string>* findings = nullptr;
+  const outgoing::StoredData* stored = nullptr;
 };
 
 // The base of operators that change one record at a time, perhaps only some, and may fail.

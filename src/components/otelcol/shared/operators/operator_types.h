@@ -23,5 +23,6 @@ std::span<const OperatorType> parser_types();
 std::span<const OperatorType> transformer_types();
 // Returns the operators that hold records back or choose their destination.
 std::span<const OperatorType> combining_types();
+std::span<const OperatorType> output_types();
 
 }  // namespace alloy::otelcol::operators
