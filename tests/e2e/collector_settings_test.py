@@ -209,6 +209,14 @@ service:
         record = json.loads(eventually(lambda: requests)[0][2])["resourceLogs"][0]["scopeLogs"][0]["logRecords"][0]
         self.assertEqual(record["body"], {"stringValue": '{"message":"a"}'})
 
+    def test_requests_of_cloudflare_have_a_size_of_choice(self):
+        port = free_port()
+        self.run_collector(pipeline("logs", "nop: ", f"cloudflare: {{logs: {{endpoint: '127.0.0.1:{port}', max_request_body_size: 9}}}}"),
+                           NO_METRICS)
+        urllib.request.urlopen(f"http://127.0.0.1:{port}", b'{"a":"b"}', timeout=30 * BUSY).close()
+        with self.assertRaisesRegex(urllib.error.HTTPError, "413"):
+            urllib.request.urlopen(f"http://127.0.0.1:{port}", b'{"a":"bc"}', timeout=30 * BUSY)
+
     def test_nginx_is_asked_with_credentials_and_has_switches(self):
         server, (url, requests) = self.serve(StatusPage), self.record()
         self.run_collector(pipeline(

@@ -63,7 +63,6 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/awss3", "skip_ingesting_tagged_objects tag_object_after_ingestion",
      "objects get no tag, and are read whatever their tags are"},
     {"receiver/awss3", "encodings extension", "only the built-in formats are read"},
-    {"receiver/cloudflare", "max_request_body_size", "requests may have 20 MiB"},
     {"receiver/filelog", "include_file_record_offset", "records lack log.file.record_offset"},
     {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
     {"receiver/splunkhec", "ack extension", "senders get no ids of acknowledgements"},
@@ -72,6 +71,7 @@ constexpr MissingSettings missing_settings[] = {
 
     // These work here, and are only left out of a text that Grafana Alloy has to run.
     {"receiver/awscloudwatch", "pattern"},
+    {"receiver/cloudflare", "max_request_body_size"},
     {"receiver/filelog", "max_log_size_behavior"},
     {"receiver/kafka", "on_permanent_error"},
     {"processor/transform", "flatten_data"},

@@ -22,16 +22,22 @@ using otlp::AnyValue;
 struct ServerArguments {
   std::string endpoint;
   std::optional<TlsServerArguments> tls;
+  ByteSize max_request_body_size = ByteSize::mib(20);
 
   static constexpr auto schema() {
     using T = ServerArguments;
     return fields(
         required<&T::endpoint>("endpoint", "Address to listen on, as host:port.").listens(),
+        optional<&T::max_request_body_size>("max_request_body_size",
+                                            "Maximum size of an uncompressed body.")
+            .ours(),
         block<&T::tls>("tls", "TLS settings of the server. Cloudflare requires TLS."));
   }
   bool operator==(const ServerArguments&) const = default;
 
-  HttpServerArguments http() const { return {.endpoint = endpoint, .tls = tls}; }
+  HttpServerArguments http() const {
+    return {.endpoint = endpoint, .tls = tls, .max_request_body_size = max_request_body_size};
+  }
 };
 
 enum class TimeFormat : uint8_t { rfc3339, unix_seconds, unix_nanoseconds };
