@@ -9,10 +9,10 @@ import time
 import unittest
 import unittest.mock
 
-from collector_files_test import OTLP, Recorder, with_exporter
+from collector_files_test import OTLP, SPAN, Recorder, with_exporter
 from collector_rules_test import ONE_LOG, RulesStory, pipeline, sinks
 from collector_settings_test import StatusPage, one_point
-from collector_test import NO_METRICS
+from collector_test import NO_METRICS, attributes
 from peers import Certificate, eventually, free_port
 
 WRITER = "otelcol_exporter_prometheusremotewrite_"
@@ -275,6 +275,66 @@ class Scrapes(DeliveryStory):
                 records = [each for _, _, body in requests for each in sinks.decode_remote_write(body, "", None, {})[0]]
                 self.assertCountEqual([each["value"] for each in records if each["labels"]["__name__"] == "level"],
                                       [7, 8] if wanted else [])
+
+
+class Totals(RulesStory):
+    def count(self, pipelines):
+        """Sends one span of the tenant a and two of b, and waits for their sum at the exporter without tenants."""
+        url, self.requests = self.record()
+        page = free_port()
+        self.run_collector(f"""
+receivers: {{{OTLP.replace('"}', '", include_metadata: true}')}}}
+processors: {{batch: {{timeout: 10ms, metadata_keys: [tenant]}}}}
+connectors:
+  span_metrics: {{metrics_flush_interval: 50ms}}
+  service_graph: {{metrics_flush_interval: 50ms}}
+exporters:
+  prometheus: {{endpoint: "127.0.0.1:{page}"}}
+  otlp_http: {{endpoint: "{url}", encoding: json, auth: {{authenticator: headers_setter}}}}
+extensions:
+  headers_setter: {{headers: [{{key: X-Scope-OrgID, from_context: tenant}}]}}
+service:
+  extensions: [health_check, headers_setter]
+  pipelines: {{traces: {{receivers: [otlp], exporters: [span_metrics, service_graph]}}, {pipelines}}}
+""", NO_METRICS)
+        for number, tenant in enumerate("abb"):
+            span = {**SPAN, "spanId": f"{number + 1:016}", "kind": 3, "attributes": attributes(**{"db.name": "d"})}
+            self.post("traces", {"resourceSpans": [{"resource": {"attributes": attributes(**{"service.name": "s"})},
+                                                    "scopeSpans": [{"spans": [span]}]}]}, {"tenant": tenant})
+        for name in ("calls_total", "service_graph_request_total"):
+            eventually(lambda name=name: re.findall(name + r"{.*} (\d+)\n", self.get(page, "/metrics")[1]) == ["3"])
+
+    def check_tenants(self):
+        def calls():
+            return {headers["X-Scope-OrgID"]: metric["sum"]["dataPoints"][0]["asInt"] for _, headers, body in list(self.requests)
+                    for resource in json.loads(body)["resourceMetrics"] for metric in resource["scopeMetrics"][0]["metrics"]
+                    if metric["name"].endswith("calls")}
+        eventually(lambda: calls() == {"a": "1", "b": "2"})
+
+    def test_an_exporter_without_tenants_has_one_total_beside_one_with_tenants(self):
+        self.count("metrics: {receivers: [span_metrics, service_graph], processors: [batch], exporters: [otlp_http, prometheus]}")
+        self.check_tenants()
+
+    def test_other_receivers_of_such_a_pipeline_still_feed_all_exporters_once(self):
+        text = self.converted(f"""
+receivers: {{{OTLP}}}
+connectors: {{span_metrics: }}
+exporters: {{debug: , kafka: {{include_metadata_keys: [tenant]}}}}
+service:
+  pipelines:
+    traces: {{receivers: [otlp], exporters: [span_metrics]}}
+    metrics: {{receivers: [otlp, span_metrics], exporters: [debug, kafka]}}
+""")
+        debug, kafka = "otelcol.exporter.debug.default.input", "otelcol.exporter.kafka.default.input"
+        self.assertCountEqual(re.findall(r"metrics = \[(.*?)\]", text), [f"{debug}, {kafka}", debug, kafka])
+
+    def test_an_exporter_without_tenants_has_one_total_in_a_pipeline_of_its_own(self):
+        self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [otlp_http]},
+            metrics/all: {receivers: [otlp, span_metrics, service_graph], exporters: [prometheus]}""")
+        self.check_tenants()
+
+    def test_an_exporter_without_tenants_has_one_total_behind_batches_for_each_tenant(self):
+        self.count("metrics: {receivers: [span_metrics, service_graph], processors: [batch], exporters: [prometheus]}")
 
 
 if __name__ == "__main__":

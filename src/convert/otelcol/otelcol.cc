@@ -5,6 +5,7 @@
 #include "convert/otelcol/collector.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/guards/missing_guards.h"
+#include "convert/otelcol/joined_totals.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/telemetry/own_pipelines.h"
@@ -64,6 +65,7 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
     if (result.diagnostics.has(Severity::critical)) return result;
     leave_out_wrong_exporters(*root, result.diagnostics);
     fit_to_service(*root, result.diagnostics);
+    join_totals_without_tenants(*root);
     add_own_pipelines(*root, result.diagnostics);
   }
   std::vector<Component> components;

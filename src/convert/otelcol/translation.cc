@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/guards/missing_guards.h"
+#include "convert/otelcol/joined_totals.h"
 #include "convert/otelcol/structure.h"
 #include "convert/otelcol/surroundings.h"
 #include "convert/otelcol/telemetry/own_pipelines.h"
@@ -110,6 +111,7 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
   Diagnostics& diagnostics = sources_.diagnostics;
   leave_out_wrong_exporters(sources_.root, diagnostics);
   fit_to_service(sources_.root, diagnostics);
+  join_totals_without_tenants(sources_.root);
   take_log_paths();
   if (own == OwnTelemetry::pushed) add_own_pipelines(sources_.root, diagnostics);
   std::vector<Component> components;

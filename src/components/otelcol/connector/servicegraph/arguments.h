@@ -34,6 +34,7 @@ struct Arguments {
   std::vector<std::string> database_name_attributes = {"db.name"};
   int32_t exponential_histogram_max_size = 0;
   Duration metrics_timestamp_offset = 0s;
+  bool join_senders = false;
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
@@ -67,6 +68,10 @@ struct Arguments {
             "buckets."),
         optional<&T::metrics_timestamp_offset>("metrics_timestamp_offset",
                                                "How far the times of points are set back.")
+            .ours(),
+        optional<&T::join_senders>(
+            "join_senders",
+            "Whether all senders share their metrics, which then go on without a sender.")
             .ours(),
         required_block<&T::output>("output", "Components that receive the metrics."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));

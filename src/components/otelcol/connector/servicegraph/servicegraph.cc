@@ -63,6 +63,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     const SeriesShare share(options(), arguments.output, 4, {1024 + 24 * buckets, buckets});
     const MutexLock lock(mutex_);
     share_ = share;
+    follow_join_senders(arguments);
     if (given_ && !differ_besides_output(*given_, arguments)) return {};
     // The series begin anew, after what they have counted has gone on.
     retired_ = encode_all();

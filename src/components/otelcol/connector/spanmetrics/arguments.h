@@ -113,6 +113,7 @@ struct Arguments {
   std::vector<std::string> include_instrumentation_scope;
   bool include_collector_instance_id = false;
   bool enable_metrics_sampling_method = false;
+  bool join_senders = false;
 
   std::shared_ptr<const Program> program;  // Made by validate().
 
@@ -163,6 +164,10 @@ struct Arguments {
             "enable_metrics_sampling_method",
             "Whether to add sampling.method: extrapolated for spans with a threshold of sampling "
             "in their trace state, otherwise counted.")
+            .ours(),
+        optional<&T::join_senders>(
+            "join_senders",
+            "Whether all senders share their metrics, which then go on without a sender.")
             .ours());
   }
 

@@ -62,6 +62,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
         {.own_bytes = 256 + converted * sizeof(uint64_t), .prometheus_series = converted});
     const MutexLock lock(mutex_);
     share_ = share;
+    follow_join_senders(arguments);
     if (reader_ && !differ_besides_output(arguments_, arguments)) return {};
     known_resources_.clear();
     retired_ = {.arguments = arguments_, .resources = std::exchange(resources_, {})};
@@ -253,9 +254,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     add("span.name", AnyValue::text(span.name));
     add("span.kind", AnyValue::text(otlp::span_kind_enum_name(span.kind)));
     add("status.code", AnyValue::text(otlp::status_code_enum_name(code)));
-    if (arguments_.include_collector_instance_id) {
+    if (arguments_.include_collector_instance_id)
       add("collector.instance.id", AnyValue::text(instance_));
-    }
     if (arguments_.enable_metrics_sampling_method)
       dimensions.push_back(scratch,
                            {"sampling.method", AnyValue::text(sampling_method(span.trace_state))});

@@ -16,6 +16,9 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
       : HoldingProcessor<Arguments>(options, otlp::Signal::metrics) {}
 
   void on_configured() override { std::exchange(updated_, StopSource()).request_stop(); }
+  otlp::ClientKeys client_keys() const override {
+    return joins_senders_ ? otlp::ClientKeys() : HoldingProcessor<Arguments>::client_keys();
+  }
 
  protected:
   // The last flush ends the series, because the component stops or another tenant comes.
@@ -24,6 +27,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
   virtual Duration interval() = 0;
   virtual void flush(Flush kind) = 0;
 
+  void follow_join_senders(const Arguments& arguments) { joins_senders_ = arguments.join_senders; }
   uint64_t unix_nano() const {
     return static_cast<uint64_t>(this->options().clock.wall().time_since_epoch().count());
   }
@@ -51,6 +55,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
   void send_rest() final { flush(Flush::last); }
   void send_held() final { flush(Flush::last); }
 
+  std::atomic<bool> joins_senders_ = false;
   StopSource updated_;  // Asked to stop by the next update.
 };
 

@@ -1,0 +1,148 @@
+#include "convert/otelcol/joined_totals.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/contains.h"
+#include "convert/otelcol/kinds.h"
+#include "convert/otelcol/substitutes.h"
+
+namespace alloy::convert::otelcol {
+namespace {
+
+// Tells whether the settings, or an authenticator that they name, use the sender's identity.
+bool reads_sender(const YamlNode& root, const YamlNode& node, std::set<std::string>& followed) {
+  if (node.text.contains("request[") || node.text.contains("otelcol.client.")) return true;
+  for (const YamlMember& member : node.members) {
+    const std::string& key = member.key;
+    const YamlNode& value = member.value;
+    const bool is_source = key == "from_context" || key == "from_attribute" ||
+                           key == "include_metadata_keys" || key.ends_with("_from_metadata_key");
+    if (is_source && !(value.text.empty() && value.items.empty())) return true;
+    const bool is_reference =
+        (key == "authenticator" || key == "additional_auth") && followed.insert(value.text).second;
+    const YamlNode& extensions = member_or_null(root, "extensions");
+    if (reads_sender(root, is_reference ? member_or_null(extensions, value.text) : value, followed))
+      return true;
+  }
+  return std::ranges::any_of(
+      node.items, [&](const YamlNode& item) { return reads_sender(root, item, followed); });
+}
+
+std::set<std::string> readers_in(const YamlNode& root, std::string_view section) {
+  std::set<std::string> ids;
+  for (const YamlMember& each : member_or_null(root, section).members)
+    if (std::set<std::string> followed; reads_sender(root, each.value, followed))
+      ids.insert(each.key);
+  return ids;
+}
+
+// The exporters of one pipeline, by whether they need the totals of each sender.
+struct DividedExporters {
+  YamlNode apart = list_node({}, 0);
+  YamlNode joined = list_node({}, 0);
+  bool has_grouping_batch = false;
+};
+
+class TotalsJoiner {
+ public:
+  explicit TotalsJoiner(YamlNode& root)
+      : root_(root),
+        processors_(readers_in(root, "processors")),
+        exporters_(readers_in(root, "exporters")) {
+    exporters_.merge(readers_in(root, "connectors"));
+    if (exporters_.empty() && processors_.empty()) return;
+    // Any connector may lead to one of them.
+    for (const YamlMember& each : member_or_null(root, "connectors").members)
+      exporters_.insert(each.key);
+  }
+
+  void join(YamlMember connector) {
+    std::vector<std::pair<size_t, DividedExporters>> behind;
+    bool is_needed_apart = false;
+    bool is_grouped = false;
+    for (size_t i = 0; i < pipelines().size(); ++i) {
+      if (!contains(ids(i, "receivers"), connector.key, &YamlNode::text)) continue;
+      DividedExporters divided = divide(pipelines()[i].value);
+      is_needed_apart |= !divided.apart.items.empty();
+      is_grouped |= divided.has_grouping_batch;
+      if (!divided.joined.items.empty()) behind.emplace_back(i, std::move(divided));
+    }
+    if (behind.empty() || !(is_needed_apart || is_grouped)) return;
+    const std::string id = connector.key;
+    const std::string copy = is_needed_apart ? id + "/@joined" : id;
+    connector.key = copy;
+    Settings(connector.value).set_default("join_senders", "true");
+    add_member(Settings(root_).at("connectors"), std::move(connector));
+    if (!is_needed_apart) return;
+    for (size_t i = 0; i < pipelines().size(); ++i)
+      if (contains(ids(i, "exporters"), id, &YamlNode::text))
+        ids(i, "exporters").push_back(text_node(copy));
+    for (const auto& [i, divided] : behind) {
+      std::vector<YamlNode>& receivers = ids(i, "receivers");
+      if (divided.apart.items.empty()) {
+        std::ranges::find(receivers, id, &YamlNode::text)->text = copy;
+        continue;
+      }
+      // Other receivers go on feeding all exporters.
+      if (std::ranges::count(receivers, id, &YamlNode::text) == std::ssize(receivers)) {
+        ids(i, "exporters") = divided.apart.items;
+      } else {
+        std::erase_if(receivers, [&](const YamlNode& each) { return each.text == id; });
+        copy_pipeline(i, id, divided.apart);
+      }
+      copy_pipeline(i, copy, divided.joined);
+    }
+  }
+
+ private:
+  std::vector<YamlMember>& pipelines() {
+    return Settings(root_).at("service").at("pipelines").node().members;
+  }
+  std::vector<YamlNode>& ids(size_t pipeline, std::string_view key) {
+    return Settings(pipelines()[pipeline].value).find(key)->items;
+  }
+
+  DividedExporters divide(const YamlNode& pipeline) const {
+    DividedExporters divided;
+    bool is_read = false;
+    bool is_forgotten = false;
+    for (const YamlNode& id : member_or_null(pipeline, "processors").items) {
+      is_read |= !is_forgotten && processors_.contains(id.text);
+      if (type_of(id.text) != "batch") continue;
+      const YamlNode& batch = member_or_null(member_or_null(root_, "processors"), id.text);
+      const YamlNode& keys = member_or_null(batch, "metadata_keys");
+      (keys.items.empty() && keys.text.empty() ? is_forgotten : divided.has_grouping_batch) = true;
+    }
+    for (const YamlNode& id : member_or_null(pipeline, "exporters").items) {
+      const bool is_apart = is_read || (!is_forgotten && exporters_.contains(id.text));
+      (is_apart ? divided.apart : divided.joined).items.push_back(id);
+    }
+    return divided;
+  }
+
+  void copy_pipeline(size_t index, const std::string& receiver, const YamlNode& exporters) {
+    YamlMember copy = pipelines()[index];
+    copy.key += "/@" + receiver;
+    Settings(copy.value).set("receivers", list_node({receiver}, copy.line));
+    Settings(copy.value).set("exporters", exporters);
+    pipelines().push_back(std::move(copy));
+  }
+
+  YamlNode& root_;
+  // These are the ids of the components that use the sender's identity.
+  const std::set<std::string> processors_;
+  std::set<std::string> exporters_;
+};
+
+}  // namespace
+
+void join_totals_without_tenants(YamlNode& root) {
+  TotalsJoiner joiner(root);
+  for (const YamlMember& connector : std::vector(member_or_null(root, "connectors").members)) {
+    const std::string_view type = find_kind(Section::connector, type_of(connector.key))->type;
+    if (type == "spanmetrics" || type == "servicegraph") joiner.join(connector);
+  }
+}
+
+}  // namespace alloy::convert::otelcol
