@@ -354,6 +354,18 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         self.assertIn(f'"X-License" = "{key}"', json.loads(shown["/api/v1/configuration"])["files"][0]["text"])
         self.assertIn(f"?license={key}", shown["/metrics"])
 
+    def test_pages_show_no_header_of_a_referenced_list(self):
+        ui, (url, requests) = free_port(), self.record()
+        headers = f"${{file:{self.write('headers', 'X-Team=red team,X-License=very%20private')}}}"
+        reader = {"periodic": {"interval": 100, "exporter": {"otlp": {
+            "protocol": "http/protobuf", "endpoint": url, "headers_list": headers}}}}
+        self.run_collector(SMALL + "  telemetry: " + json.dumps({"metrics": {"readers": [reader]}}),
+                           f"--server.http.listen-addr=127.0.0.1:{ui}")
+        self.assertEqual(eventually(requests.pop)[1]["X-License"], "very private")
+        for path in ("/api/v1/configuration", "/api/v0/web/components/otelcol.exporter.otlphttp.default__own_metrics_1"):
+            self.assertRegex(self.get(ui, path)[1], "X-License")
+            self.assertNotIn("private", self.get(ui, path)[1])
+
     def test_a_number_with_a_comment_is_whole_as_a_text(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder)
         server.requests = []

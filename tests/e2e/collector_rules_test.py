@@ -406,19 +406,55 @@ class Surroundings(RulesStory):
         self.assertNotRegex(page, "otelcol_process_uptime|otelcol_receiver_")
         self.assertNotIn("left out", self.collector.log())
 
-    def test_views_know_attributes_with_dots_and_leave_no_former_name(self):
+    def page_with_views(self, views):
         port = free_port()
-        views = [{"selector": {"instrument_name": "otelcol_processor_incoming_items"},
-                  "stream": {"name": "items.in", "attribute_keys": {"included": ["otel.signal"]}}},
-                 {"selector": {"instrument_name": "otelcol_processor_*"}, "stream": {"description": "Later."}}]
         page = {"pull": {"exporter": {"prometheus": {"host": "127.0.0.1", "port": port}}}}
-        config = pipeline("logs", "nop: ", processors=["attributes: {actions: [{key: a, action: delete}]}"])
+        config = pipeline("logs", "nop: ", processors=["filter: {logs: {log_record: ['body == \"sold\"']}}"])
         self.run_collector(config + "  telemetry: " + json.dumps({"metrics": {"views": views, "readers": [page]}}))
         self.post("logs", ONE_LOG)
-        page = self.get(port, "/metrics")[1]
+        self.assertNotIn("left out", self.collector.log())
+        return self.get(port, "/metrics")[1]
+
+    def test_views_know_names_with_dots_and_leave_no_former_name(self):
+        page = self.page_with_views([
+            {"selector": {"instrument_name": "otelcol_processor_incoming_items"},
+             "stream": {"name": "items.in", "attribute_keys": {"included": ["otel.signal"]}}},
+            {"selector": {"instrument_name": "otelcol_processor_filter_logs.filtered"}, "stream": {"name": "gone"}}])
         self.assertIn('\nitems_in{otel_signal="logs"} 1\n', page)
-        self.assertNotIn("otelcol_processor_incoming_items", page)
-        self.assertIn("a second view of one metric", self.collector.log())
+        self.assertIn("\ngone{", page)
+        self.assertNotRegex(page, "otelcol_processor_incoming_items|otelcol_processor_filter_logs")
+
+    def test_each_view_with_another_name_makes_a_metric(self):
+        page = self.page_with_views([
+            {"selector": {"instrument_name": "otelcol_processor_*"},
+             "stream": {"description": "First.", "attribute_keys": {"included": ["processor"]}}},
+            {"selector": {"instrument_name": "otelcol_processor_incoming_items"},
+             "stream": {"name": "items.in", "attribute_keys": {"included": ["otel.signal"]}}}])
+        self.assertIn('\nitems_in{otel_signal="logs"} 1\n', page)
+        self.assertIn('\notelcol_processor_incoming_items{processor="filter"} 1\n', page)
+        self.assertIn("# HELP otelcol_processor_incoming_items First.\n", page)
+
+    def test_views_select_by_meter(self):
+        drop = {"aggregation": {"drop": {}}}
+        page = self.page_with_views([
+            {"selector": {"meter_name": "go.opentelemetry.io/collector/processor/processorhelper"}, "stream": drop},
+            {"selector": {"meter_name": "go.opentelemetry.io/collector/service", "instrument_name": "otelcol_process_runtime_*"},
+             "stream": drop},
+            {"selector": {"meter_name": "go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"}, "stream": drop}])
+        self.assertNotRegex(page, "otelcol_processor_incoming|otelcol_process_runtime")
+        self.assertIn("\notelcol_processor_filter_logs_filtered{", page)
+        self.assertIn("\notelcol_process_uptime ", page)
+
+    def test_pushed_metrics_have_their_views_and_the_headers_of_a_list(self):
+        url, requests = self.record()
+        views = [{"selector": {"instrument_name": "otelcol_process_uptime"}, "stream": {"name": name}} for name in ("up.a", "up.b")]
+        reader = {"periodic": {"interval": 100, "exporter": {"otlp": {
+            "protocol": "http/protobuf", "endpoint": url, "headers_list": "Authorization=Basic%20YTpi==, X-Key = old",
+            "headers": [{"name": "X-Key", "value": "new"}]}}}}
+        self.run_collector(pipeline("logs", "nop: ") + "  telemetry: " + json.dumps({"metrics": {"views": views, "readers": [reader]}}))
+        _, headers, body = eventually(requests.pop)
+        self.assertEqual((headers["Authorization"], headers["X-Key"]), ("Basic YTpi==", "new"))
+        self.assertEqual([name in body for name in (b"up.a", b"up.b", b"otelcol_process_uptime")], [True, True, False])
 
     def test_own_metrics_are_pushed_with_the_preferred_temporality(self):
         url, requests = self.record()

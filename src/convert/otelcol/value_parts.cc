@@ -8,6 +8,7 @@
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "text/number_text.h"
+#include "text/url_escape.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -103,6 +104,18 @@ std::string folder_of_pattern(std::string_view text) {
 
 }  // namespace
 
+std::vector<std::pair<std::string, std::string>> headers_in_list(std::string_view list) {
+  std::vector<std::pair<std::string, std::string>> headers;
+  for (const std::string_view pair : split(list, ',')) {
+    const size_t equals = pair.find('=');
+    if (equals == std::string_view::npos) continue;
+    const std::string value(trim(pair.substr(equals + 1)));
+    headers.emplace_back(trim(pair.substr(0, equals)),
+                         unescape_url_part(value, UrlPart::path).value_or(value));
+  }
+  return headers;
+}
+
 void add_elements_and_hosts(std::vector<Replacement>& replacements) {
   constexpr size_t list_bytes_max = 16 << 10;
   std::vector<Replacement> parts;
@@ -117,6 +130,9 @@ void add_elements_and_hosts(std::vector<Replacement>& replacements) {
           parts.push_back({reference, std::move(piece), line, /*is_piece=*/true});
     }
     const auto elements = split(value, ',');
+    for (auto [name, text] : headers_in_list(value))
+      if (!name.contains(' ') && text.size() >= distinct_bytes_min && !is_common_word(text))
+        parts.push_back({reference, std::move(text), line});
     const auto is_prose = [](std::string_view text) {
       return trim(text).find_first_of(" \n\"{(") != std::string_view::npos;
     };

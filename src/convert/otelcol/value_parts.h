@@ -11,4 +11,7 @@ namespace alloy::convert::otelcol {
 // Errors also show the parts of a URL that lie between its hidden password and parameters.
 void add_elements_and_hosts(std::vector<Replacement>& replacements);
 
+// Returns the names and decoded values of "a=1,b=x%20y", as `headers_list` has them.
+std::vector<std::pair<std::string, std::string>> headers_in_list(std::string_view list);
+
 }  // namespace alloy::convert::otelcol

@@ -30,15 +30,47 @@ void convert_stream(const YamlNode& stream, Draft& view, Diagnostics& diagnostic
   }
 }
 
-// The Collector's instruments differ from ours in everything but their names.
-bool selects_by_name(const YamlNode& selector) {
-  const std::string_view name = selector.text_of("instrument_name");
-  return !name.empty() && (selector.members.size() == 1 || name.find_first_of("*?") == name.npos);
-}
+// A meter is known by the last part of its path, and stands for a pattern of its metrics.
+constexpr std::pair<std::string_view, std::string_view> meters[] = {
+    {"service", "otelcol_process_*"},
+    {"receiverhelper", "otelcol_receiver_*"},
+    {"scraperhelper", "otelcol_scraper_*"},
+    {"processorhelper", "otelcol_processor_[io]*"},
+    {"exporterhelper", "otelcol_exporter_[eiqs]*"},
+    {"batchprocessor", "otelcol_processor_batch_*"},
+    {"cumulativetodeltaprocessor", "otelcol_cumulativetodelta_*"},
+    {"deltatocumulativeprocessor", "otelcol_deltatocumulative_*"},
+    {"filterprocessor", "otelcol_processor_filter_*"},
+    {"groupbyattrsprocessor", "otelcol_processor_groupbyattrs_*"},
+    {"k8sattributesprocessor", "otelcol_*k8s_pod_*"},
+    {"probabilisticsamplerprocessor", "otelcol_processor_probabilistic_sampler_*"},
+    {"resourcedetectionprocessor", "otelcol_resourcedetection_*"},
+    {"tailsamplingprocessor", "otelcol_processor_tail_sampling_*"},
+    {"servicegraphconnector", "otelcol_connector_servicegraph_*"},
+    {"kafkareceiver", "otelcol_kafka_receiver_*"},
+    {"kafkaexporter", "otelcol_kafka_exporter_*"},
+    {"loadbalancingexporter", "otelcol_loadbalancer_*"},
+    {"prometheusremotewriteexporter", "otelcol_exporter_prometheusremotewrite_*"},
+    {"otelgrpc", "rpc_*"},
+    {"otelhttp", "http_*"},
+};
 
-bool overlaps(const std::string& left, const std::string& right) {
-  return ::fnmatch(left.c_str(), right.c_str(), FNM_NOESCAPE) == 0 ||
-         ::fnmatch(right.c_str(), left.c_str(), FNM_NOESCAPE) == 0;
+// Returns a pattern for the names of the selected metrics, or nothing if there is none. Our
+// instruments differ from the Collector's in their types and units.
+std::string pattern_of(const YamlNode& selector) {
+  std::string name(selector.text_of("instrument_name"));
+  std::ranges::replace(name, '.', '_');
+  if (!name.empty() && name.find_first_of("*?") == name.npos) return name;
+  const std::string_view path = selector.text_of("meter_name");
+  if (selector.members.size() != size_t{!name.empty()} + size_t{!path.empty()}) return {};
+  if (path.empty()) return name;
+  for (const auto& [meter, metrics] : meters) {
+    if (meter != path.substr(path.rfind('/') + 1)) continue;
+    const std::string all(metrics);
+    if (name.empty() || ::fnmatch(name.c_str(), all.c_str(), FNM_NOESCAPE) == 0) return all;
+    if (::fnmatch(all.c_str(), name.c_str(), FNM_NOESCAPE) == 0) return name;
+  }
+  return {};
 }
 
 }  // namespace
@@ -52,25 +84,19 @@ std::vector<Draft> convert_views(const YamlNode& views, Diagnostics& diagnostics
     return {};
   }
   std::vector<Draft> converted;
-  std::vector<std::string> kept_names;
   for (const YamlNode& item : views.items) {
     report_others(item, {"selector", "stream"}, diagnostics);
-    const YamlNode& selector = member_or_null(item, "selector");
-    if (!selects_by_name(selector)) {
-      diagnostics.add_ignored("a view that selects by more than instrument_name", item.line);
+    const std::string name = pattern_of(member_or_null(item, "selector"));
+    if (name.empty()) {
+      diagnostics.add_ignored("a view that needs more than names to select", item.line);
       continue;
     }
-    const std::string name(selector.text_of("instrument_name"));
-    const auto is_same = [&](const std::string& kept) { return overlaps(kept, name); };
     Draft view;
     view.set("instrument_name", Value::string(name));
     convert_stream(member_or_null(item, "stream"), view, diagnostics);
     if (view.has("name") && name.find_first_of("*?") != name.npos) {
       diagnostics.add_ignored("a view that gives several metrics one name", item.line);
-    } else if (!view.has("drop") && std::ranges::any_of(kept_names, is_same)) {
-      diagnostics.add_ignored("a second view of one metric", item.line);
     } else {
-      if (!view.has("drop")) kept_names.push_back(name);
       converted.push_back(std::move(view));
     }
   }

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/telemetry/metric_views.h"
+#include "convert/otelcol/value_parts.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -40,6 +41,8 @@ YamlNode own_exporter_settings(const YamlNode& sender, const YamlNode& otlp,
       {"certificate", "ca_file"}, {"client_certificate", "cert_file"}, {"client_key", "key_file"}};
   for (const auto& [theirs, ours] : files)
     if (otlp.find(theirs) != nullptr) copy_setting(otlp, theirs, exporter.at("tls"), ours);
+  for (const auto& [name, value] : headers_in_list(otlp.text_of("headers_list")))
+    exporter.at("headers").set(name, text_node(value));
   for (YamlMember& header : pairs_of(member_or_null(otlp, "headers")))
     exporter.at("headers").set(header.key, std::move(header.value));
   copy_setting(otlp, "compression", exporter, "compression");
@@ -88,10 +91,11 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   if (!is_grpc && protocol != "http/protobuf") return false;
   report_others(sender, {"exporter", "interval", "timeout"}, diagnostics);
   report_others(member_or_null(sender, "exporter"), {"otlp"}, diagnostics);
-  report_others(otlp,
-                {"protocol", "endpoint", "insecure", "certificate", "client_certificate",
-                 "client_key", "headers", "compression", "timeout", "temporality_preference"},
-                diagnostics);
+  report_others(
+      otlp,
+      {"protocol", "endpoint", "insecure", "certificate", "client_certificate", "client_key",
+       "headers", "headers_list", "compression", "timeout", "temporality_preference"},
+      diagnostics);
   const auto add = [&](Settings map, const std::string& id, YamlNode settings) {
     add_member(map, {id, entry.line, std::move(settings)});
   };

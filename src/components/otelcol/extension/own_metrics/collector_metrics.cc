@@ -176,28 +176,39 @@ void add_endpoints(MetricFamilies& families, const CollectorIdentity& identity) 
   }
 }
 
-// Returns false if the family is dropped.
-bool apply_view(MetricFamily& family, const CollectorIdentity& identity) {
-  const std::string_view name = collector_name_of(family);
-  const MetricView* const view =
-      name.empty() ? nullptr : find_view(identity.views, without_unit(name));
-  if (view == nullptr || view->drop) return view == nullptr;
-  if (!view->description.empty()) family.help = view->description;
-  if (view->included.empty() && view->excluded.empty()) return true;
+MetricFamily in_view(MetricFamily family, const MetricView& view,
+                     const CollectorIdentity& identity) {
+  if (!view.description.empty()) family.help = view.description;
+  if (view.included.empty() && view.excluded.empty()) return family;
   join_components(family, identity);
   for (MetricSample& sample : family.samples)
     std::erase_if(sample.labels,
-                  [&](const MetricLabel& label) { return !view->keeps_attribute(label.first); });
+                  [&](const MetricLabel& label) { return !view.keeps_attribute(label.first); });
   add_up_equal_series(family);
-  return true;
+  return family;
+}
+
+// Returns whether the family stays under its own name. Of views with one name, the first counts.
+bool apply_views(MetricFamily& family, const CollectorIdentity& identity,
+                 RenamedFamilies& renamed) {
+  const std::string_view name = without_unit(collector_name_of(family));
+  const MetricView* keeping = nullptr;
+  bool is_selected = false;
+  for (const MetricView& view : identity.views) {
+    if (name.empty() || !view.selects(name)) continue;
+    is_selected = true;
+    if (view.drop) continue;
+    if (!view.name.empty() && view.name != name) {
+      renamed.emplace(view.name, in_view(family, view, identity));
+    } else if (keeping == nullptr) {
+      keeping = &view;
+    }
+  }
+  if (keeping != nullptr) family = in_view(std::move(family), *keeping, identity);
+  return keeping != nullptr || !is_selected;
 }
 
 }  // namespace
-
-std::string_view CollectorIdentity::name_in_view(std::string_view name) const {
-  const MetricView* const view = find_view(views, without_unit(name));
-  return view != nullptr && !view->name.empty() ? view->name : name;
-}
 
 std::map<std::string, std::string> CollectorIdentity::attributes(const Identity& program) const {
   auto all = resource;
@@ -208,8 +219,8 @@ std::map<std::string, std::string> CollectorIdentity::attributes(const Identity&
   return all;
 }
 
-void add_collector_families(MetricFamilies& families, const CollectorIdentity& identity,
-                            WallTime now) {
+RenamedFamilies add_collector_families(MetricFamilies& families, const CollectorIdentity& identity,
+                                       WallTime now) {
   for (const Counterpart& counterpart : counterparts) add_counterpart(counterpart, families);
   if (const double start = process_start_of(families); start > 0) {
     const std::string name = "otelcol_process_uptime";
@@ -234,8 +245,10 @@ void add_collector_families(MetricFamilies& families, const CollectorIdentity& i
   for (const auto& [prefix, level] : lowest_levels)
     if (identity.level < level)
       std::erase_if(families, [&](const auto& each) { return each.first.starts_with(prefix); });
+  RenamedFamilies renamed;
   for (auto each = families.begin(); each != families.end();)
-    each = apply_view(each->second, identity) ? std::next(each) : families.erase(each);
+    each = apply_views(each->second, identity, renamed) ? std::next(each) : families.erase(each);
+  return renamed;
 }
 
 void join_components(MetricFamily& family, const CollectorIdentity& identity) {

@@ -40,15 +40,16 @@ struct CollectorIdentity {
 
   // Returns `resource` with its defaults.
   std::map<std::string, std::string> attributes(const Identity& program) const;
-  // Returns the name that a view gives the Collector's metric, or else its own.
-  std::string_view name_in_view(std::string_view name) const;
 };
 
+// The key is the name that a view has given. The family still has its former one.
+using RenamedFamilies = std::map<std::string, MetricFamily>;
+
 // Puts the Collector's ids into the labels, and adds those of its families that ours have under
-// other names. Removes those that are above the level, and applies the views except for their
-// names.
-void add_collector_families(MetricFamilies& families, const CollectorIdentity& identity,
-                            WallTime now);
+// other names. Removes those that are above the level, and applies the views.
+[[nodiscard]] RenamedFamilies add_collector_families(MetricFamilies& families,
+                                                     const CollectorIdentity& identity,
+                                                     WallTime now);
 
 // Adds up the components that are one to the Collector, such as a processor's copies in pipelines.
 void join_components(MetricFamily& family, const CollectorIdentity& identity);

@@ -12,15 +12,8 @@ bool MetricView::keeps_attribute(std::string_view key) const {
   return (included.empty() || contains(included, key)) && !contains(excluded, key);
 }
 
-const MetricView* find_view(std::span<const MetricView> views, std::string_view instrument_name) {
-  const std::string name(instrument_name);
-  const MetricView* found = nullptr;
-  for (const MetricView& view : views) {
-    if (::fnmatch(view.instrument_name.c_str(), name.c_str(), FNM_NOESCAPE) != 0) continue;
-    if (!view.drop) return &view;
-    found = &view;
-  }
-  return found;
+bool MetricView::selects(std::string_view instrument) const {
+  return ::fnmatch(instrument_name.c_str(), std::string(instrument).c_str(), FNM_NOESCAPE) == 0;
 }
 
 }  // namespace alloy::otelcol

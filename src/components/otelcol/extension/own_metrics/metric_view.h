@@ -1,7 +1,6 @@
 // Changes one of the Collector's own metrics, as a view of OpenTelemetry's SDK does.
 #pragma once
 
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -25,17 +24,15 @@ struct MetricView {
             "instrument_name",
             "The Collector's name of the metric, where `*` is any text and `?` any character."),
         optional<&T::drop>("drop", "Whether to leave it out, unless another view keeps it."),
-        optional<&T::name>("name", "Its new name."),
+        optional<&T::name>("name", "Its new name. Each view with another name makes a metric."),
         optional<&T::description>("description", "Its new description."),
         optional<&T::included>("included", "The attributes that it keeps; empty means all."),
         optional<&T::excluded>("excluded", "The attributes that it loses."));
   }
   bool operator==(const MetricView&) const = default;
 
+  bool selects(std::string_view instrument) const;
   bool keeps_attribute(std::string_view key) const;
 };
-
-// Returns the view that decides on the metric, or null.
-const MetricView* find_view(std::span<const MetricView> views, std::string_view instrument_name);
 
 }  // namespace alloy::otelcol

@@ -83,7 +83,8 @@ class CollectorPage final : public SelfMetrics {
 
   MetricFamilies collect() const override {
     MetricFamilies all = services_.get<SelfMetrics>().collect();
-    add_collector_families(all, names_.identity, real_clock().wall());
+    const RenamedFamilies renamed =
+        add_collector_families(all, names_.identity, real_clock().wall());
     MetricFamilies page = {{"target_info", target_info()}};
     for (const auto& [name, family] : all) {
       const std::string_view theirs = collector_name_of(family);
@@ -93,19 +94,15 @@ class CollectorPage final : public SelfMetrics {
       if (names_.without_units && without_unit(theirs) != theirs)
         add_renamed(family, std::string(without_unit(theirs)), page);
     }
-    std::erase_if(all, [&](const auto& each) {
-      const std::string_view theirs = collector_name_of(each.second);
-      return !theirs.empty() && names_.identity.name_in_view(theirs) != theirs;
-    });
+    for (const auto& [name, family] : renamed) add_renamed(family, name, page);
     if (!names_.exclusive) page.merge(all);
     return page;
   }
 
  private:
   void add_renamed(MetricFamily family, std::string name, MetricFamilies& page) const {
-    const std::string_view unit = word_of_unit(collector_unit_of(name));
-    name = exporter_prometheus_endpoint::Naming().label_name(
-        std::string(names_.identity.name_in_view(name)));
+    const std::string_view unit = word_of_unit(collector_unit_of(collector_name_of(family)));
+    name = exporter_prometheus_endpoint::Naming().label_name(name);
     if (!names_.without_units && !name.ends_with(unit)) name.append("_").append(unit);
     if (!names_.without_type_suffix && family.type == MetricType::counter) name += "_total";
     for (MetricSample& sample : family.samples) sample.name.replace(0, family.name.size(), name);

@@ -145,15 +145,13 @@ class Spans final : public ExportedReceiver<otlp::Batch>, public outgoing::LineR
 struct MetricsWriter {
   TelemetryBuilder<otlp::Metric>& builder;
   otlp::ScopeItems<otlp::Metric>& scope;
-  const CollectorIdentity& identity;
   uint64_t start_unix_nano = 0;
   uint64_t time_unix_nano = 0;
 
-  void add(const MetricFamily& family) const {
+  void add(const MetricFamily& family, std::string_view name) const {
     otlp::Metric& metric = builder.add(scope);
-    const std::string_view name = collector_name_of(family);
-    metric.name = name.empty() ? family.name : identity.name_in_view(name);
-    metric.unit = collector_unit_of(name);
+    metric.name = name.empty() ? family.name : name;
+    metric.unit = collector_unit_of(collector_name_of(family));
     metric.description = family.help;
     if (family.type == MetricType::summary) return add_parts(family, metric.summary.edit());
     if (family.type == MetricType::histogram) {
@@ -250,13 +248,14 @@ class OwnTelemetry final : public ComponentWith<Arguments, Exports> {
     if (source == nullptr || !outlet_->outputs.has(otlp::Signal::metrics)) return;
     MetricFamilies families = source->collect();
     const WallTime now = clock().wall();
-    add_collector_families(families, identity_, now);
+    const RenamedFamilies renamed = add_collector_families(families, identity_, now);
     if (start_unix_nano_ == 0)
       start_unix_nano_ = static_cast<uint64_t>(process_start_of(families) * 1e9);
     TelemetryBuilder<otlp::Metric> metrics;
-    const MetricsWriter writer{metrics, outlet_->begin(metrics), identity_, start_unix_nano_,
+    const MetricsWriter writer{metrics, outlet_->begin(metrics), start_unix_nano_,
                                static_cast<uint64_t>(now.time_since_epoch().count())};
-    for (const auto& [name, family] : families) writer.add(family);
+    for (const auto& [name, family] : families) writer.add(family, collector_name_of(family));
+    for (const auto& [name, family] : renamed) writer.add(family, name);
     if (const auto passed = outlet_->pass(otlp::Signal::metrics, metrics.build()); !passed)
       logger().warn("failed to pass on the program's metrics", {{"err", passed.error()}});
   }
