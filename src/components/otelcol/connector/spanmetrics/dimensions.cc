@@ -99,4 +99,15 @@ otlp::Attributes joined(const otlp::Attributes& some, const Dimensions& more,
   return all;
 }
 
+otlp::Attributes picked(otlp::Attributes all, std::initializer_list<const Dimensions*> wanted,
+                        Scratch& scratch) {
+  const otlp::Attributes* only[] = {&all};
+  otlp::AttributesFiller index(all, scratch);
+  otlp::Attributes found;
+  for (const Dimensions* dimensions : wanted)
+    for (const otlp::KeyValue& pair : joined({}, *dimensions, only, scratch))
+      if (index.find(pair.key) != nullptr) found.push_back(scratch, pair);
+  return found;
+}
+
 }  // namespace alloy::otelcol::spanmetrics

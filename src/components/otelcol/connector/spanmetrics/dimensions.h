@@ -54,5 +54,8 @@ class Dimensions {
 // Returns a new list, since copies of `some` share their memory.
 otlp::Attributes joined(const otlp::Attributes& some, const Dimensions& more,
                         std::span<const otlp::Attributes* const> places, Scratch& scratch);
+// Returns the attributes that any of the dimensions would take, without their defaults.
+otlp::Attributes picked(otlp::Attributes all, std::initializer_list<const Dimensions*> wanted,
+                        Scratch& scratch);
 
 }  // namespace alloy::otelcol::spanmetrics

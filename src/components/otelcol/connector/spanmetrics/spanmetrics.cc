@@ -15,7 +15,6 @@
 #include "components/otelcol/shared/processing/edited_batch.h"
 #include "components/otelcol/shared/processing/flushing_processor.h"
 #include "components/otelcol/shared/processing/series_share.h"
-#include "signals/otlp/attributes_filler.h"
 #include "signals/otlp/span_enums.h"
 
 namespace alloy::otelcol::spanmetrics {
@@ -352,19 +351,12 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     Scratch& scratch = scratch_of_series_;
     const Program& program = *arguments_.program;
     // Each event would search all attributes again.
-    const auto wanted_of = [&](Attributes all) {
-      const Attributes* only[] = {&all};
-      otlp::AttributesFiller index(all, place.scratch);
-      Attributes wanted;
-      for (const Dimensions* dimensions : {&program.common, &program.of_events})
-        for (const otlp::KeyValue& pair : joined({}, *dimensions, only, place.scratch))
-          if (index.find(pair.key) != nullptr) wanted.push_back(place.scratch, pair);
-      return wanted;
+    const auto wanted_of = [&, is_spent = budget_.is_exceeded()](const Attributes& all) {
+      return is_spent ? Attributes()
+                      : picked(all, {&program.common, &program.of_events}, place.scratch);
     };
-    const bool is_spent = budget_.is_exceeded();
-    const Attributes of_span = wanted_of(is_spent ? Attributes() : span.read().attributes);
-    const Attributes of_resource =
-        wanted_of(is_spent ? Attributes() : place.resource.read().attributes);
+    const Attributes of_span = wanted_of(span.read().attributes);
+    const Attributes of_resource = wanted_of(place.resource.read().attributes);
     const Attributes defaults = default_dimensions(span.read(), place, place.scratch);
     for (const auto& event : span.read().events) {
       scratch.reset();
