@@ -139,6 +139,12 @@ class Files(RulesStory):
         eventually(lambda: re.search(r"\notelcol_receiver_dropped_log_records{.*} 1\n", self.get(own, "/metrics")[1]))
         self.assertIn("no such file or directory", self.collector.log().lower())
 
+    def test_a_field_that_a_format_lacks_is_refused(self):
+        operators = [{"type": "file_output", "path": "out", "format": "{{.SeverityText}} {{.TraceID}}"}]
+        status, said = self.check(self.receiver("operators: " + json.dumps(operators)).replace("[health_check]", "[]"), PORT="1")
+        self.assertEqual(status, 1)
+        self.assertIn("format can't use the field TraceID", said)
+
     def test_an_unknown_behaviour_is_a_warning(self):
         status, said = self.check(self.receiver("max_log_size_behavior: cut").replace("[health_check]", "[]"))
         self.assertEqual(status, 0, said)

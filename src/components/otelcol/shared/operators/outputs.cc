@@ -1,6 +1,8 @@
 // Operators that write records out instead of passing them on.
 #include <unistd.h>
 
+#include <re2/re2.h>
+
 #include "base/system/open_output.h"
 #include "base/system/stream_output.h"
 #include "base/time/time_text.h"
@@ -124,6 +126,10 @@ class FileOutput final : public OutputOperator {
     } else {
       settings.refuse(format.error().message());
     }
+    // A template would write "<no value>" for these fields of the Collector.
+    static const RE2 missing(R"(\.(Severity|TraceID|SpanID|TraceFlags)\b)");
+    if (std::string field; RE2::PartialMatch(format_.text(), missing, &field))
+      settings.refuse("format can't use the field " + field);
   }
   ~FileOutput() override {
     if (descriptor_ >= 0) ::close(descriptor_);
