@@ -77,6 +77,27 @@ class MemberWithoutAggregation(Story):
         self.wait_for_each_pod_once([len(PODS)])
         self.assertEqual(self.answer("max_over_time(sum(load)[3m:20ms])"), len(PODS))
 
+    def behind_another_aggregation(self, config):
+        """The results in front keep the label pod, so they stand for the raw series."""
+        receiver = re.search(r"forward_to += \[(.*)\.receiver", config).group(1)
+        front = (AGGREGATE % SHARED).replace('"a"', '"front"').replace('`{pod!=""}`', '"load"').replace('"pod", ', "")
+        return config.replace(receiver, "prometheus.aggregate.front", 1) + front.replace("prometheus.remote_write.out", receiver)
+
+    def roll_out_behind_another_aggregation(self, before, after, raw_pods_before, raw_pods_after):
+        old = self.node("old", self.behind_another_aggregation(before))
+        self.wait_for_each_pod_once([raw_pods_before])
+        self.node("new", self.behind_another_aggregation(after), old)
+        eventually(lambda: 0 < self.answer('load{pod=""}') < len(PODS), 60, "a sum of one member's results")
+        self.assertEqual(old.stop(), 0)
+        eventually(lambda: self.answer('load{pod=""}') == len(PODS) - raw_pods_after, 60, "the last sum")
+        self.wait_for_each_pod_once([raw_pods_after])
+
+    def test_a_gauge_counts_once_after_a_rollout_has_added_a_second_aggregation(self):
+        self.roll_out_behind_another_aggregation(self.raw, self.summed, len(PODS), 0)
+
+    def test_a_gauge_counts_once_after_a_rollout_has_removed_a_second_aggregation(self):
+        self.roll_out_behind_another_aggregation(self.summed, self.raw, 0, len(PODS))
+
     def start_two_slow_nodes(self):
         """An interval has several scrapes, so a point that outlives its targets is seen."""
         self.raw = self.raw.replace("250ms", "1s")

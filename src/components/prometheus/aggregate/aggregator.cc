@@ -224,7 +224,7 @@ void Aggregator::sort_out_samples(const MetricBatch& batch, const Scrape& scrape
                         is_new_here(*sample.series, place.input, scrape.facts);
     const Reading reading{sample.timestamp_ms, sample.value};
     Way way{place.is_passed ? PassTime(sample.timestamp_ms) : PassTime(),
-            is_new ? end_raw_gauge(sample, place, scrape) : sample.timestamp_ms};
+            is_new ? end_raw_gauge(sample, place, scrape, passed) : sample.timestamp_ms};
     if (is_changing) {
       count_into_former_total(*sample.series, place, reading, nullptr, scrape);
       way = change_way(sample, way.begins_ms, scrape, passed);
@@ -373,7 +373,7 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
       count_or_keep(place.input, Reading::end_of_whole(pushed_ms), nullptr);
   }
   // A result may only turn out to be a total later, as by its first histogram.
-  if (scrape.facts.previous_push_ms != nullptr) scraped_ms = std::max(scraped_ms, sample.time_ms);
+  if (scrape.is_pushed()) scraped_ms = std::max(scraped_ms, sample.time_ms);
   if (Group& group = table_.group_of(place.input); group.asks_type || group.disputed_s != 0) {
     group.asks_type = table_.may_get_type(group, now_ms_);
     table_.declare(group, declared_kind(series), now_ms_);

@@ -171,7 +171,9 @@ class Aggregator final : public outgoing::SamplesRelay {
         time_ms != never && time_ms < facts.previous_scrape_ms + 2 * step_ms;
     const std::unordered_set<const Series*> added{facts.added.begin(), facts.added.end()};
 
-    bool has_source() const { return time_ms != never || facts.previous_push_ms != nullptr; }
+    // An aggregation in front pushes its results.
+    bool is_pushed() const { return facts.previous_push_ms != nullptr || facts.is_aggregated; }
+    bool has_source() const { return time_ms != never || is_pushed(); }
     bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
   };
   using PassTime = std::optional<int64_t>;  // It is empty for a sample that doesn't pass.
@@ -216,7 +218,13 @@ class Aggregator final : public outgoing::SamplesRelay {
   Way change_way(const Sample& sample, int64_t time_ms, const Scrape& scrape, Passed& passed)
       REQUIRES(mutex_);
   PassTime pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
-  int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) REQUIRES(mutex_);
+  int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape, Passed& passed)
+      REQUIRES(mutex_);
+  // The results of an aggregation in front move among the members without notice, so the point
+  // before each one may have gone by other rules.
+  bool is_roaming(const BatchFacts& facts) const REQUIRES(mutex_) {
+    return facts.is_aggregated && !other_rules_.empty();
+  }
   // The next scrape may come a little early.
   static bool is_last_before(int64_t switch_ms, int64_t scrape_ms, int64_t step_ms) {
     return scrape_ms >= switch_ms || scrape_ms + step_ms * 9 / 10 > switch_ms;
@@ -279,7 +287,8 @@ class Aggregator final : public outgoing::SamplesRelay {
       REQUIRES(mutex_) {
     return (replica_of(series) != 0 &&
             std::exchange(replica_places_[series.slot()].is_new, false)) ||
-           table_.input(input).scraped_ms < facts.previous_scrape_ms || facts.is_new_target;
+           table_.input(input).scraped_ms < facts.previous_scrape_ms || facts.is_new_target ||
+           is_roaming(facts);
   }
   // The series is sent in another way from now on, so its total must not make up for the gap.
   void end_input(InputNumber input, int64_t time_ms) REQUIRES(mutex_) {

@@ -229,14 +229,15 @@ bool Aggregator::is_said_to_be_raw(const Series& series, const Rule& rule) {
 
 // A gauge that is new here may have been sent raw by another process, or on another route. Then it
 // gets a marker when its result takes over. Returns the time from which it counts.
-int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape) {
+int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape,
+                                  Passed& passed) {
   const Series& series = *sample.series;
   const int64_t time_ms = sample.timestamp_ms;
   // Beside a result with another name, the series does no harm, and may well go on.
   const Group& group = table_.group_of(place.input);
   if (group.is_total() || group.result.get() == &series || !group.rule->keeps_name) return time_ms;
   // A former place ends by itself.
-  if (!scrape.has_source() || is_stale_marker(sample.value) || former_place(series).is_passed ||
+  if (!scrape.has_source() || former_place(series).is_passed ||
       table_.group_of(former_place(series).input).result.get() == &series ||
       scrape.has_added(series))
     return time_ms;
@@ -250,6 +251,11 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule) &&
       !was_raw_elsewhere(series, scrape))
     return time_ms;
+  // A marker for a later time could follow points that another member has sent raw meanwhile.
+  if (is_roaming(scrape.facts) || is_stale_marker(sample.value)) {
+    passed.samples.push_back({&series, time_ms, stale_marker()});
+    return time_ms;
+  }
 
   const int64_t step_ms = is_pushed ? timing.interval_ms : scrape.step_ms;
   const int64_t round_ms = std::max(rules_changed_ms_, table_.first_time());
@@ -330,8 +336,9 @@ void Aggregator::end_shared_gauges(int64_t time_ms) {
   table_.for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
     mutex_.assume_held();
     Progress& progress = group.progress;
-    // An aggregation in front has stopped just before this one.
-    const bool has_lost_results = group.head.has_results && group.ended_ms >= progress.sent_ms;
+    // An aggregation in front goes on at members without this one, or has just stopped here.
+    const bool has_lost_results =
+        group.head.has_results && (table_.may_lose_targets() || group.ended_ms >= progress.sent_ms);
     if (!group.has_state || group.is_total() || group.is_own_input ||
         !(group.head.is_shared || has_lost_results))
       return;

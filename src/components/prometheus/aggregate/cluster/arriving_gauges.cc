@@ -17,13 +17,17 @@ bool regroups(const RuleIndex& formers, const Rule& former, const RuleIndex& pre
 
 void Aggregator::set_other_rules(std::span<const MemberRules> others) {
   const MutexLock lock(mutex_);
+  // The last node of a rollout only hears of the former rules, and meets no member that has them.
+  if (other_rules_.empty() && !others.empty())
+    table_.note_reloaded_rules(to_unix_milliseconds(clock_.wall()));
   other_rules_.clear();
   for (const MemberRules& other : others)
     other_rules_.push_back({RuleIndex(other.rules), other.have_sent_raw});
 }
 
 bool Aggregator::was_raw_elsewhere(const Series& series, const Scrape& scrape) {
-  if (other_rules_.empty() || !scrape.facts.is_shared || !scrape.facts.is_new_target) return false;
+  const bool has_arrived = scrape.facts.is_shared && scrape.facts.is_new_target;
+  if (other_rules_.empty() || !(has_arrived || scrape.facts.is_aggregated)) return false;
   store_.labels_of(series, labels_);
   return std::ranges::any_of(other_rules_, [this](const IndexedRules& other) {
     mutex_.assume_held();
