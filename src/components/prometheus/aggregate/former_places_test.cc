@@ -336,4 +336,81 @@ TEST_CASE("a chained sum waits for the gauges of the last member with other rule
     CHECK_MESSAGE(bench.backend->gauges_at(time_ms) == 10, (time_ms - moved_ms));
 }
 
+TEST_CASE("a sum over gauges holds when a chain gets its second rule") {
+  for (const std::string_view evidence : {"writer", "disk", "end_input"}) {
+    for (const int phase : {10, 40}) {
+      INFO(evidence, " ", phase);
+      Bench bench(1min);
+      const std::string selector = std::exchange(bench.selector, "none");
+      bench.configure();
+      bench.backend->knows_series = evidence == "writer";
+      const SeriesRef kept = sample_text::series_named(bench.store, "g,pod=0");
+      const int64_t began_ms = Timing().end_from(bench.now_ms() + 60'000);
+      bench.pass(700, [&](int second) {
+        if (second == 240 + phase) {
+          if (evidence != "disk") bench.passed_on_disk.clear();
+          bench.selector = selector;
+          bench.ends_input = evidence == "end_input";
+          bench.start();
+        }
+        const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+        if (bench.now_ms() % 60'000 == 20'000)
+          bench.push_at(bench.now_ms() - 20'000, {{"g,pod=0", 5}});
+      });
+      CHECK(bench.backend->histories.at("g").back().value == 5);
+      for (int64_t time_ms = began_ms; time_ms < bench.now_ms(); time_ms += 1000)
+        REQUIRE_MESSAGE(bench.backend->gauges_at(time_ms) == 5, (time_ms - began_ms));
+    }
+  }
+}
+
+TEST_CASE("a sum over gauges holds while a rollout gives a chain its second rule") {
+  const auto all = [](uint64_t) { return true; };
+  Bench bench(1min);
+  bench.backend->knows_series = false;
+  bench.aggregator->place_groups(all, std::not_fn(all));
+  const MemberRules former{.rules = {}, .have_sent_raw = true};
+  bench.aggregator->set_other_rules({&former, 1});
+  // For each minute, this says whether a result in front is sent raw, comes here, or ends here.
+  std::map<std::string, std::string_view> ways = {
+      {"g,pod=0", "rrrhhhhhhhhhh"}, {"g,pod=1", "rrrhhrrhhhhhh"}, {"g,pod=2", "rrrrrre......"}};
+  bool is_last_node = false;
+  SUBCASE("beside members without it") {}
+  SUBCASE("on the last node") {
+    is_last_node = true;
+    ways["g,pod=1"] = ways["g,pod=0"];
+  }
+  std::vector<SeriesRef> kept;
+  const int64_t began_ms = Timing().end_until(bench.now_ms());
+  bench.pass(720, [&](int second) {
+    bench.aggregator->set_mixed_cluster(!is_last_node && second < 440);
+    if (bench.now_ms() % 60'000 != 20'000) return;
+    const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+    const int64_t time_ms = bench.now_ms() - 20'000;
+    for (const auto& [name, minutes] : ways) {
+      kept.push_back(sample_text::series_named(bench.store, name));
+      const char way = minutes[static_cast<size_t>((time_ms - began_ms) / 60'000)];
+      if (way == 'r') bench.backend->add(*kept.back(), {time_ms, 5});
+      if (way == 'h') bench.push_at(time_ms, {{name, 5}});
+      if (way == 'e') bench.push_at(time_ms, {{name, stale_marker()}});
+    }
+  });
+  for (int64_t second = 60; second < 720; second += 30)
+    CHECK_MESSAGE(bench.backend->gauges_at(began_ms + second * 1000) == (second < 360 ? 15 : 10),
+                  second);
+}
+
+TEST_CASE("a chained sum ends with its node only if members without the component go on") {
+  for (const bool has_raw_members : {false, true}) {
+    Bench bench(1min);
+    bench.pass(300, [&](int) {
+      const BatchTargetScope scope(nullptr, nullptr, {.is_aggregated = true});
+      if (bench.now_ms() % 60'000 == 0) bench.push({{"g,pod=0", 5}});
+    });
+    bench.aggregator->set_mixed_cluster(has_raw_members);
+    bench.aggregator->end_shared_gauges(bench.now_ms());
+    CHECK(bench.backend->gauges_at(bench.now_ms()) == (has_raw_members ? 0 : 5));
+  }
+}
+
 }  // namespace alloy::prometheus::aggregate::on_bench
