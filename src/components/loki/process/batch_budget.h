@@ -31,6 +31,7 @@ class BatchBudget {
     const size_t left = batch_end_ - std::min(batch_end_, taken());
     const size_t share = growth_max * (bytes + empty_line_bytes);
     shares_ += share;
+    line_bytes_ = bytes;
     batch_end_ += share;
     const size_t spare = left - std::min(left, reserve_bytes);
     line_end_ = batch_end_ - left + std::max(spare / 2, std::min(left, reserve_bytes / 128));
@@ -41,7 +42,11 @@ class BatchBudget {
   bool is_exceeded() const { return taken() > line_end_; }
   void spend_line() { charged_ += line_end_ + 1 - std::min(line_end_ + 1, taken()); }
   // A stage that doesn't ask, or takes other memory than the scratch, is ended at this much.
-  size_t ceiling_bytes() const { return ceiling_base_ + 2 * shares_; }
+  size_t ceiling_bytes() const {
+    // The source has up to two copies of the line.
+    const size_t room = room_ - std::min(room_, 2 * line_bytes_);
+    return std::min(2 * (batch_bytes_base + shares_), std::max(room, reserve_bytes));
+  }
 
  private:
   static constexpr size_t empty_line_bytes = 16;
@@ -50,9 +55,8 @@ class BatchBudget {
 
   const Scratch& scratch_;
   // The line is dropped at the ceiling, so it gets all that a program at rest leaves of the limit.
-  const size_t ceiling_base_ =
-      std::clamp<size_t>(3 * bytes_of_share({.parts = 4, .bytes_max = batch_bytes_base}),
-                         reserve_bytes, 2 * batch_bytes_base);
+  const size_t room_ = bytes_of_share({}) / 4 * 3;
+  size_t line_bytes_ = 0;
   size_t charged_ = 0;
   size_t shares_ = 0;  // The lines of the batch have brought this much.
   size_t batch_end_ = 0;

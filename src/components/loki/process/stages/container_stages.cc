@@ -239,17 +239,26 @@ class SplitJsonStage final : public Stage {
     });
     for (size_t i = 0; i < elements->size(); ++i) {
       run.budget.charge_reading(copy_bytes);
-      if (i + 1 == elements->size() || run.budget.is_exceeded()) {
-        line.text = (*elements)[i];
-        pass(line, run);
-        continue;
+      const size_t later = elements->size() - i - 1;
+      try {
+        pass_element((*elements)[i], later, line, run);
+      } catch (const MemoryCeiling::Reached&) {
+        run.too_costly += later;  // Whoever has set the ceiling counts this one.
+        throw;
       }
-      Run::BorrowedLine copy(run);
-      copy->copy_from(line, names_);
-      copy->text = (*elements)[i];
-      pass(*copy, run);
     }
     if (elements->empty()) note_drop("an empty array");
+  }
+
+  void pass_element(std::string_view text, size_t later, Line& line, Run& run) {
+    if (later == 0 || run.budget.is_exceeded()) {
+      line.text = text;
+      return pass(line, run);
+    }
+    Run::BorrowedLine copy(run);
+    copy->copy_from(line, names_);
+    copy->text = text;
+    pass(*copy, run);
   }
 
   const NameTable& names_;

@@ -114,10 +114,14 @@ void Chain::process(std::span<Entry> entries, Batch& batch) {
   const size_t too_large = batch.too_large;
   batch.bytes_max = batch.scratch.bytes() + bytes_base();
   batch.entries.reserve(entries.size());
+  size_t growth_left = bytes_of_share({.parts = 2});
   for (Entry& entry : entries) {
     const bool has_text = entry.body.is(AnyKind::text) || entry.body.is(AnyKind::bytes);
     const size_t text_bytes = has_text ? entry.body.as_text().size() : 0;
-    batch.bytes_max += operators_growth_max * (sizeof(Entry) + text_bytes);
+    const size_t growth =
+        std::min(operators_growth_max * (sizeof(Entry) + text_bytes), growth_left);
+    growth_left -= growth;
+    batch.bytes_max += growth;
     Operator::pass(operators_.front().get(), entry, batch);
   }
   report_too_large(batch.too_large - too_large);
