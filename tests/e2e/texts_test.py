@@ -532,6 +532,14 @@ class Commands(Story):
         (self.folder / "a.yaml").write_text("".join(f"{'ab'[i % 2]}::c::k{i}: 1\n" for i in range(300_000)))
         self.assertEqual(self.command("otel", "validate", "--config=a.yaml")[0], 1)
 
+    def test_countless_pipelines_with_countless_components_are_refused(self):
+        pipelines = {f"logs/{i}": {"receivers": [f"forward/{i}"], "exporters": [f"forward/{i + 1}"]} for i in range(12_000)}
+        (self.folder / "c.yaml").write_text(json.dumps({"connectors": {f"forward/{i}": None for i in range(12_001)}, "service": {"pipelines": pipelines}}))
+        for arguments in (["otel", "validate", "--config=c.yaml"], ["convert", "-f", "otel", "c.yaml"]):
+            status, output = self.command(*arguments)
+            self.assertEqual(status, 1)
+            self.assertIn("12000 pipelines times 12001 components are more than", output)
+
     def test_a_translation_pays_for_its_patterns(self):
         jobs = {"scrape_configs": [{"job_name": "a", "relabel_configs": [{"action": "labeldrop", "regex": r"\pL{1000}" * 30_000}]}]}
         collector = {"receivers": {"prometheus": {"config": jobs}}, "exporters": {"nop": {}},
