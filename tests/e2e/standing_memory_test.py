@@ -75,6 +75,40 @@ class StandingMemory(Story):
         self.assertLess(peak_bytes(alloy.child.pid), LIMIT / 0.9)
         self.assertEqual(alloy.stop(), 0)
 
+    def test_a_list_that_relabelling_multiplies_is_refused(self):
+        group = {"targets": [f"h{i}:80" for i in range(100_000)], "labels": {f"__meta_tag_l{i}": f"value-{i}" for i in range(20)}}
+        server = self.enter(Page(json.dumps([group]), "application/json"))
+        alloy = self.start(f'discovery.http "h" {{ url = "http://{server.address}" }}\ndiscovery.relabel "r" {{\n'
+                           'targets = discovery.http.h.targets\nrule {\naction = "labelmap"\nregex = "__meta_tag_(.*)"\n}\n}\n')
+        eventually(lambda: "don't fit below the memory limit" in alloy.log(), 60, "the refusal")
+        self.check_peak(alloy)
+
+    def test_a_module_whose_tree_does_not_fit_is_refused(self):
+        module = self.folder / "module"
+        module.write_text('declare "a" {\nexport "e" { value = [%s] }\n}' % ("1," * 4_000_000))
+        alloy = self.start("")
+        status, answer = alloy.reload(f'import.file "m" {{ filename = "{module}" }}\nm.a "x" {{ }}')
+        self.assertEqual(status, 400)
+        self.assertIn("parsing: the work takes more than", answer + alloy.log())
+        self.check_peak(alloy)
+
+    def test_a_long_line_does_not_raise_the_ceiling_of_its_stages(self):
+        elements = 1_500_000
+        cases = (('stage.template {\nsource = "a"\ntemplate = `{{ splitList " " .Entry | first }}`\n}', " " * 7_000_000 + "x", 1),
+                 ("stage.split_json { }", "[" + ",".join("1" * elements) + "]", elements))
+        for stage, line, count in cases:
+            with self.subTest(stage):
+                port = free_port()
+                alloy = self.start(f'loki.source.api "a" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\n'
+                                   f'forward_to = [loki.process.p.receiver]\n}}\nloki.process "p" {{\nforward_to = [loki.relabel.r.receiver]\n{stage}\n}}\n'
+                                   'loki.relabel "r" { forward_to = [] }\n')
+                eventually(lambda: is_listening("http", port))
+                self.assertEqual(post(port, "/loki/api/v1/raw", line.encode()), 204)
+                lost = alloy.metric_sum("alloy_loki_process_too_costly_lines_total")
+                self.assertGreater(lost, 0)
+                self.assertEqual(lost + alloy.metric_sum("loki_relabel_entries_processed"), count)
+                self.check_peak(alloy)
+
     def test_targets_that_do_not_fit_wait(self):
         # The targets are the test's own server, and few of them are due within the test.
         answer = self.enter(Page("", "text/plain"))

@@ -48,12 +48,22 @@ std::string describe_list(const TargetList& targets) {
   return out + "]";
 }
 
+// A list that takes little isn't refused for the memory of others.
+bool has_filled_memory(uint64_t bytes_before) {
+  const uint64_t limit = program_memory_limit();
+  const uint64_t now = limit > 0 ? resident_bytes() : 0;
+  return now > limit && now > bytes_before + limit / 8;
+}
+
 // Shares targets that the rules don't change. Labels with an empty value are removed.
 Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targets) {
   std::vector<Target> output;
   output.reserve(targets.size());
   LabelBuilder builder;
   size_t long_bytes = 0;
+  constexpr size_t targets_per_look = 256;
+  const bool is_long = targets.size() >= targets_per_look && program_memory_limit() > 0;
+  const uint64_t bytes_before = is_long ? resident_bytes() : 0;
   for (const Target& target : targets) {
     const std::vector<Label> labels = target.labels();
     builder.reset(labels);
@@ -64,6 +74,8 @@ Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targ
         !admit_target(long_bytes, bytes_of_labels(builder.labels()), bytes_of_labels(labels)))
       return fail(std::string(too_many_long_targets));
     output.push_back(is_unchanged ? target : target.changed_to(builder.labels()));
+    if (output.size() % targets_per_look == 0 && has_filled_memory(bytes_before))
+      return fail("the relabelled targets don't fit below the memory limit");
   }
   return TargetList(std::move(output));
 }
