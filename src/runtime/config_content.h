@@ -7,9 +7,6 @@
 
 namespace alloy::runtime {
 
-// The syntax tree of a text can be fifty times its size, so it has a ceiling under a memory limit.
-syntax::Diagnosed<syntax::FilePointer> parse_within_limit(const syntax::SourcePointer& text);
-
 // Parses all files, and reports the errors of all of them together.
 syntax::Diagnosed<ModuleContent> parse_content(const ConfigSource& source);
 

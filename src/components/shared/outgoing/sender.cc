@@ -425,7 +425,8 @@ Task<> Sender::retire(std::shared_ptr<Sender> self, StopSource run) {
     self->changed_->notify();
   }
   while (real_clock().steady() < end && !run.stop_requested() &&
-         (!self->is_held_ || self->has_unqueued()) && !self->is_drained())
+         (!self->is_held_ || self->has_unqueued() || self->requests_under_way() > 0) &&
+         !self->is_drained())
     co_await self->request_ended_.wait({}, drain_poll);
   if (self->has_unqueued()) {
     self->options_.logger.warn(

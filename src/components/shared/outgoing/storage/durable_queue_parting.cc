@@ -1,8 +1,23 @@
 // A backend that a change removes still gets what was accepted for it, if it takes that at once.
 // Otherwise each new tenant would leave the batch of that moment without an owner.
+#include <thread>
+
 #include "components/shared/outgoing/storage/durable_queue.h"
 
 namespace alloy::outgoing {
+namespace {
+
+// A cancelled request may have arrived, and the next sender would repeat it. So the requests under
+// way get a moment for their answers, which come on the threads for sending.
+void cut_short(Sender& sender, StopSource& run) {
+  const SteadyTime end = real_clock().steady() + 2s;
+  sender.hold();
+  while (sender.requests_under_way() > 0 && !run.stop_requested() && real_clock().steady() < end)
+    std::this_thread::sleep_for(1ms);
+  run.request_stop();
+}
+
+}  // namespace
 
 void DurableQueue::keep_for_parting(std::vector<RunningOutlet>& gone, const std::string& key) {
   const auto outlet = std::ranges::find(gone, key, &Outlet::key);
@@ -40,14 +55,18 @@ void DurableQueue::end_partings(Partings which) {
     return which == Partings::with_new_owner && parting.has_begun &&
            context_.stored->has_new_owner(place_, parting.key, StoredData::Among::all_items);
   };
-  std::vector<Parting> ended;
-  {
-    const MutexLock lock(mutex_);
-    for (Parting& parting : std::exchange(partings_, {})) {
-      if (which == Partings::all || has_new_owner(parting)) parting.run.request_stop();
-      (parting.run.stop_requested() ? ended : partings_).push_back(std::move(parting));
-    }
+  MutexLock lock(mutex_);
+  std::vector<Parting> all = partings_;
+  lock.unlock();
+  for (Parting& parting : all) {
+    if (which == Partings::all) parting.run.request_stop();
+    if (has_new_owner(parting)) cut_short(*parting.sender, parting.run);
   }
+  std::vector<Parting> ended;
+  lock.lock();
+  for (Parting& parting : std::exchange(partings_, {}))
+    (parting.run.stop_requested() ? ended : partings_).push_back(std::move(parting));
+  lock.unlock();
   for (const Parting& parting : ended) {
     parting.sender->hold();  // It mustn't open the reader again that is moved away.
     if (parting.has_begun) keep_without_owner(parting.key);
@@ -57,15 +76,15 @@ void DurableQueue::end_partings(Partings which) {
 // A destination that returns gets its backlog with a new sender. Returns the keys of the others.
 std::vector<std::string> DurableQueue::end_partings_with_heirs(
     const std::vector<NextOutput>& next) {
+  MutexLock lock(mutex_);
+  std::vector<Parting> all = partings_;
+  lock.unlock();
   std::vector<std::string> others;
-  {
-    const MutexLock lock(mutex_);
-    for (Parting& parting : partings_) {
-      if (find_heirs({&parting.key, 1}, next, Inheritance::same_destination).front().empty())
-        others.push_back(parting.key);
-      else
-        parting.run.request_stop();
-    }
+  for (Parting& parting : all) {
+    if (find_heirs({&parting.key, 1}, next, Inheritance::same_destination).front().empty())
+      others.push_back(parting.key);
+    else
+      cut_short(*parting.sender, parting.run);
   }
   end_partings(Partings::finished);
   return others;
