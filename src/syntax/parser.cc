@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/memory/memory_ceiling.h"
+#include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "syntax/literal.h"
 #include "syntax/parser_state.h"
@@ -322,7 +324,7 @@ std::string_view hint_at_file(std::string_view text) {
 }
 
 template <class Parse>
-Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part = {}) {
+Diagnosed<FilePointer> build_tree(SourcePointer source, Parse parse_root, Span part) {
   auto file = std::make_shared<File>(std::move(source));
   Diagnostics diagnostics;
   if (file->source()->text.size() > source_bytes_max) {
@@ -335,6 +337,20 @@ Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part =
   if (const std::string_view hint = hint_at_file(file->source()->text); !hint.empty())
     diagnostics.begin()->notes = {std::string(hint)};
   return std::unexpected(std::move(diagnostics));
+}
+
+// A tree can be fifty times the size of its text, so it has a ceiling under a memory limit.
+template <class Parse>
+Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part = {}) {
+  constexpr uint64_t tree_bytes_min = 64 << 20;
+  if (program_memory_limit() == 0) return build_tree(std::move(source), parse_root, part);
+  const uint64_t bytes_max = std::max(program_memory_limit() / 2, tree_bytes_min);
+  auto parsed = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root, part); });
+  if (parsed) return *std::move(parsed);
+  MemoryCeiling::require(bytes_max);  // A lower ceiling around this one gives its own error.
+  Diagnostics refusal;
+  refusal.add_error({source->name, {}, {}}, "parsing: " + parsed.error().message());
+  return std::unexpected(std::move(refusal));
 }
 
 }  // namespace

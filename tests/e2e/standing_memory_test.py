@@ -83,13 +83,14 @@ class StandingMemory(Story):
         eventually(lambda: "don't fit below the memory limit" in alloy.log(), 60, "the refusal")
         self.check_peak(alloy)
 
-    def test_a_module_whose_tree_does_not_fit_is_refused(self):
+    def test_a_module_or_file_whose_tree_does_not_fit_is_refused(self):
         module = self.folder / "module"
         module.write_text('declare "a" {\nexport "e" { value = [%s] }\n}' % ("1," * 4_000_000))
         alloy = self.start("")
         status, answer = alloy.reload(f'import.file "m" {{ filename = "{module}" }}\nm.a "x" {{ }}')
         self.assertEqual(status, 400)
         self.assertIn("parsing: the work takes more than", answer + alloy.log())
+        self.assertIn("parsing: the work takes more than", alloy.reload(module.read_text())[1])
         self.check_peak(alloy)
 
     def test_a_long_line_does_not_raise_the_ceiling_of_its_stages(self):
