@@ -140,7 +140,7 @@ class Files(RulesStory):
         self.assertIn("no such file or directory", self.collector.log().lower())
 
     def test_a_field_that_a_format_lacks_is_refused(self):
-        operators = [{"type": "file_output", "path": "out", "format": "{{.SeverityText}} {{.TraceID}}"}]
+        operators = [{"type": "file_output", "path": "out", "format": "{{.Body.Severity}} {{.SeverityText}} {{.TraceID}}"}]
         status, said = self.check(self.receiver("operators: " + json.dumps(operators)).replace("[health_check]", "[]"), PORT="1")
         self.assertEqual(status, 1)
         self.assertIn("format can't use the field TraceID", said)

@@ -16,7 +16,9 @@ bool reads_sender(const YamlNode& root, const YamlNode& node, std::set<std::stri
   for (const YamlMember& member : node.members) {
     const std::string& key = member.key;
     const YamlNode& value = member.value;
-    const bool is_source = key == "from_context" || key == "from_attribute" ||
+    // Outside of an authenticator, from_attribute copies an attribute of the data.
+    const bool is_source = key == "from_context" ||
+                           (key == "from_attribute" && !followed.empty()) ||
                            key == "include_metadata_keys" || key.ends_with("_from_metadata_key");
     if (is_source && !(value.text.empty() && value.items.empty())) return true;
     const bool is_reference =

@@ -37,6 +37,8 @@ class Relabel final : public ComponentWith<Arguments, Exports> {
 
  private:
   void show(const TargetList& before, const TargetList& after) const;
+
+  size_t labels_max_ = 0;
 };
 
 std::string describe_list(const TargetList& targets) {
@@ -56,11 +58,15 @@ bool has_filled_memory(uint64_t bytes_before) {
 }
 
 // Shares targets that the rules don't change. Labels with an empty value are removed.
-Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targets) {
+// `labels_max` is the most that the changed ones have had together. So many always have room, since
+// they replace the last output.
+Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targets,
+                               size_t& labels_max) {
   std::vector<Target> output;
   output.reserve(targets.size());
   LabelBuilder builder;
   size_t long_bytes = 0;
+  size_t labels_count = 0;
   constexpr size_t targets_per_look = 256;
   const bool is_long = targets.size() >= targets_per_look && program_memory_limit() > 0;
   const uint64_t bytes_before = is_long ? resident_bytes() : 0;
@@ -74,15 +80,18 @@ Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targ
         !admit_target(long_bytes, bytes_of_labels(builder.labels()), bytes_of_labels(labels)))
       return fail(std::string(too_many_long_targets));
     output.push_back(is_unchanged ? target : target.changed_to(builder.labels()));
-    if (output.size() % targets_per_look == 0 && has_filled_memory(bytes_before))
+    labels_count += is_unchanged ? 0 : builder.labels().size();
+    if (labels_count > labels_max + labels_max / 8 && output.size() % targets_per_look == 0 &&
+        has_filled_memory(bytes_before))
       return fail("the relabelled targets don't fit below the memory limit");
   }
+  labels_max = std::max(labels_max, labels_count);
   return TargetList(std::move(output));
 }
 
 Result<> Relabel::update(Arguments arguments) {
   const auto rules = std::make_shared<const RelabelRules>(std::move(arguments.rules));
-  TRY(TargetList output, relabel_all(*rules, arguments.targets));
+  TRY(TargetList output, relabel_all(*rules, arguments.targets, labels_max_));
   show(arguments.targets, output);
   set_exports({.output = std::move(output), .rules = rules});
   return {};

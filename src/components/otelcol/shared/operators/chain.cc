@@ -141,7 +141,7 @@ void Chain::report_too_large(size_t records) const {
   if (records == 0) return;
   logger_.error(
       fmt::format("dropped records: the operators may take {} MiB for a batch, plus 64 times its "
-                  "size, and half of what is left for one record",
+                  "size up to half the memory limit, and half of what is left for one record",
                   bytes_base() >> 20),
       {{"records", records}});
 }

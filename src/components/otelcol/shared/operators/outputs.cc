@@ -127,7 +127,7 @@ class FileOutput final : public OutputOperator {
       settings.refuse(format.error().message());
     }
     // A template would write "<no value>" for these fields of the Collector.
-    static const RE2 missing(R"(\.(Severity|TraceID|SpanID|TraceFlags)\b)");
+    static const RE2 missing(R"((?:^|[^\w)])\.(Severity|TraceID|SpanID|TraceFlags)\b)");
     if (std::string field; RE2::PartialMatch(format_.text(), missing, &field))
       settings.refuse("format can't use the field " + field);
   }
