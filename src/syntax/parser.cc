@@ -3,7 +3,9 @@
 #include "syntax/parser.h"
 
 #include <algorithm>
+#include <mutex>
 
+#include "base/linux/heap.h"
 #include "base/memory/memory_ceiling.h"
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
@@ -344,9 +346,16 @@ template <class Parse>
 Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part = {}) {
   constexpr uint64_t tree_bytes_min = 64 << 20;
   if (program_memory_limit() == 0) return build_tree(std::move(source), parse_root, part);
-  const uint64_t bytes_max = std::max(program_memory_limit() / 2, tree_bytes_min);
+  // The watcher, the reload and its notes each hold a copy of the text beside the tree.
+  const uint64_t share = std::max(program_memory_limit() / 2, tree_bytes_min);
+  const uint64_t bytes_max = share - std::min<uint64_t>(4 * source->text.size(), share / 2);
+  // A reload and the watcher parse a new file at the same time, and two ceilings fill the limit.
+  static std::mutex large_texts;
+  std::unique_lock turn(large_texts, std::defer_lock);
+  if (source->text.size() > bytes_max / 128) turn.lock();
   auto parsed = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root, part); });
   if (parsed) return *std::move(parsed);
+  trim_heap();  // The next try may run on a thread that can't reuse what this one has freed.
   MemoryCeiling::require(bytes_max);  // A lower ceiling around this one gives its own error.
   Diagnostics refusal;
   refusal.add_error({source->name, {}, {}}, "parsing: " + parsed.error().message());
