@@ -230,7 +230,8 @@ TEST_CASE_FIXTURE(Fixture, "what waited for an endpoint that is removed is count
   harness.start();
   send("line");
   update(endpoint(one.url()));
-  CHECK(harness.metric("alloy_writer_abandoned_entries_total") == 1);
+  // The endpoint gets a last chance first.
+  CHECK(eventually([&] { return harness.metric("alloy_writer_abandoned_entries_total") == 1; }));
 }
 
 TEST_CASE_FIXTURE(Fixture, "in a grace period, a writer that stops waits for its endpoint") {
