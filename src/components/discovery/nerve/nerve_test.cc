@@ -38,7 +38,10 @@ TEST_CASE("discovery.nerve refuses a tree whose children repeat a long path") {
   REQUIRE(
       harness.update(fmt::format("servers = [\"127.0.0.1:{}\"]\npaths = [\"/n\"]", server.port())));
   harness.start();
-  CHECK(harness.wait_until([&] { return harness.health().message.contains("too much memory"); }));
+  CHECK(harness.wait_until([&] {
+    harness.clock().advance(1s);
+    return harness.health().message.contains("too much memory");
+  }));
 }
 
 TEST_CASE("broken messages of ZooKeeper are refused") {
