@@ -50,6 +50,7 @@ LIMITS = [
     ("content of `remote.http`", "components/remote", "content_bytes_max"),
     ("content of `remote.http`", "components/remote/vault", "answer_bytes_max"),
     ("configuration file", "base", "file_bytes_max"),
+    ("the syntax tree of", "syntax", "tree_bytes_min"),
     ("one fetch of `import.git`", "runtime", "git_received_bytes_max"),
     ("its revision, with all", "runtime/imports", "checkout_entries_max checkout_submodules_max checkout_path_bytes_max checkout_file_bytes_max submodule_depth_max"),
     ("one collection of", "components/otelcol/shared/receiving", "collection_points_max collection_bytes_max"),
