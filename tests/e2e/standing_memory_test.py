@@ -10,8 +10,8 @@ from entrance_test import post, together
 from http_targets import Quiet, Server
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port, http
-from products_test import MIB, field, peak_bytes
-from sender_shapes_test import is_listening
+from products_test import MIB, field, peak_bytes, varint
+from sender_shapes_test import is_listening, pair, snappy
 
 LIMIT = 128 * MIB
 QUANTILES = """
@@ -50,6 +50,31 @@ otelcol.receiver.otlp "r" {
   output { metrics = [otelcol.exporter.prometheus_endpoint.e.input] }
 }
 otelcol.exporter.prometheus_endpoint "e" { endpoint = "127.0.0.1:%d" }
+"""
+PUSHED = """
+prometheus.receive_http "h" {
+  http {
+    listen_address = "127.0.0.1"
+    listen_port    = %d
+  }
+  forward_to = [otelcol.receiver.prometheus.r.receiver]
+}
+otelcol.receiver.prometheus "r" {
+  output { metrics = [otelcol.exporter.nop.n.input] }
+}
+otelcol.exporter.nop "n" { }
+"""
+SPLIT = """
+otelcol.receiver.otlp "r" {
+  http { endpoint = "127.0.0.1:%d" }
+  output { logs = [otelcol.processor.batch.b.input] }
+}
+otelcol.processor.batch "b" {
+  send_batch_size     = 10
+  send_batch_max_size = 10
+  output { logs = [otelcol.exporter.nop.n.input] }
+}
+otelcol.exporter.nop "n" { }
 """
 
 
@@ -91,6 +116,25 @@ class StandingMemory(Story):
         self.assertEqual(status, 400)
         self.assertIn("parsing: the work takes more than", answer + alloy.log())
         self.assertIn("parsing: the work takes more than", alloy.reload(module.read_text())[1])
+        self.check_peak(alloy)
+
+    def test_a_push_whose_samples_repeat_a_long_label_is_refused_for_good(self):
+        port = free_port()
+        alloy = self.start(PUSHED % port)
+        eventually(lambda: is_listening("tcp", port))
+        labels = pair(b"__name__", b"m") + pair(b"a", b"x" * 60_000) + pair(b"instance", b"i") + pair(b"job", b"j")
+        for count, status in ((100, 204), (2_000, 413)):
+            samples = b"".join(field(2, b"\x10" + varint(1_000 + i)) for i in range(count))
+            body = snappy(field(1, labels + samples))
+            self.assertEqual(post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"}), status)
+        self.check_peak(alloy)
+
+    def test_the_parts_of_a_batch_repeat_their_resource_only_within_the_limit(self):
+        port = free_port()
+        alloy = self.start(SPLIT % port)
+        eventually(lambda: is_listening("tcp", port))
+        resource = field(1, field(1, field(1, b"a") + field(2, field(1, b"x" * 1_500_000))))
+        self.assertEqual(post(port, "/v1/logs", field(1, resource + field(2, field(2, b"") * 3_000))), 200)
         self.check_peak(alloy)
 
     def test_a_long_line_does_not_raise_the_ceiling_of_its_stages(self):

@@ -1,5 +1,6 @@
 #include "signals/otlp/pieces.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,7 +51,11 @@ class Splitter {
     Part part{std::exchange(open_[0].parts, {}), std::exchange(items_, 0)};
     part.encoded.insert(0, open_[0].around);
     items_max_ = limits_.items;
-    budget_.add_repeated(part.encoded.size());
+    size_t repeated_bytes = 0;
+    for (const Level& level : open_) repeated_bytes += level.around.size();
+    repeated_bytes = std::min(repeated_bytes, part.encoded.size());
+    budget_.add_written(repeated_bytes);
+    budget_.add_repeated(part.encoded.size() - repeated_bytes);
     is_wanted_ = take_(std::move(part));
   }
 

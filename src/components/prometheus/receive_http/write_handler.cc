@@ -254,7 +254,9 @@ net::ServerResponse WriteHandler::store(const wire::WriteRequest& request,
   batch.delivery = std::move(delivery);
   if (const auto passed = fanout_.receive(batch); !passed) {
     logger_.error("Error while storing the remote write request", {{"err", passed.error()}});
-    return net::text_response(500, list_errors(passed.error().message()));
+    // A sender would repeat a request that is too large for ever, and send nothing else.
+    return net::text_response(passed.error().is_too_large() ? 413 : 500,
+                              list_errors(passed.error().message()));
   }
   keeper_.note_times(batch);
   if (!is_v2) return response;
