@@ -126,7 +126,11 @@ std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher) {
     while (size < choice.size() && choice[size] != '.' &&
            (is_in_metric_name(choice[size]) || choice[size] == '-'))
       ++size;
-    if (size > 0 && size < choice.size() && std::string_view("*?{").contains(choice[size])) --size;
+    // A count also reaches back across flags or an empty quotation.
+    const std::string_view rest = choice.substr(size);
+    const bool may_be_optional = rest.find_first_of("*?{") == 0 || rest.starts_with(R"(\Q)") ||
+                                 (rest.starts_with("(?") && !rest.starts_with("(?:"));
+    if (size > 0 && may_be_optional) --size;
     if (size == 0) return {};
     texts.emplace_back(choice.substr(0, size));
   }
