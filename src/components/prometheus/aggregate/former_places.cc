@@ -253,6 +253,8 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
     return time_ms;
   // A marker for a later time could follow points that another member has sent raw meanwhile.
   if (is_roaming(scrape.facts) || is_stale_marker(sample.value)) {
+    // The gauge ends at once, so its sum can't wait for a whole turn.
+    if (is_roaming(scrape.facts)) table_.note_reloaded_rules(now_ms_);
     passed.samples.push_back({&series, time_ms, stale_marker()});
     return time_ms;
   }
