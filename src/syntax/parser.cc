@@ -3,11 +3,11 @@
 #include "syntax/parser.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include "base/linux/heap.h"
 #include "base/memory/memory_ceiling.h"
 #include "base/memory/memory_limit.h"
+#include "base/mutex.h"
 #include "base/text.h"
 #include "syntax/literal.h"
 #include "syntax/parser_state.h"
@@ -341,6 +341,9 @@ Diagnosed<FilePointer> build_tree(SourcePointer source, Parse parse_root, Span p
   return std::unexpected(std::move(diagnostics));
 }
 
+// A reload and the watcher parse a new file at the same time, and two ceilings fill the limit.
+Mutex large_texts;
+
 // A tree can be fifty times the size of its text, so it has a ceiling under a memory limit.
 template <class Parse>
 Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part = {}) {
@@ -349,13 +352,17 @@ Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part =
   // The watcher, the reload and its notes each hold a copy of the text beside the tree.
   const uint64_t share = std::max(program_memory_limit() / 2, tree_bytes_min);
   const uint64_t bytes_max = share - std::min<uint64_t>(4 * source->text.size(), share / 2);
-  // A reload and the watcher parse a new file at the same time, and two ceilings fill the limit.
-  static std::mutex large_texts;
-  std::unique_lock turn(large_texts, std::defer_lock);
-  if (source->text.size() > bytes_max / 128) turn.lock();
-  auto parsed = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root, part); });
+  const auto attempt = [&] {
+    auto tree = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root, part); });
+    if (!tree) trim_heap();  // The next one may run on a thread that can't reuse this memory.
+    return tree;
+  };
+  auto parsed = [&] {
+    if (source->text.size() <= bytes_max / 128) return attempt();
+    const MutexLock turn(large_texts);
+    return attempt();
+  }();
   if (parsed) return *std::move(parsed);
-  trim_heap();  // The next try may run on a thread that can't reuse what this one has freed.
   MemoryCeiling::require(bytes_max);  // A lower ceiling around this one gives its own error.
   Diagnostics refusal;
   refusal.add_error({source->name, {}, {}}, "parsing: " + parsed.error().message());
