@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "syntax/literal.h"
+#include "syntax/parse_printed.h"
 #include "syntax/parser_state.h"
 
 namespace alloy::syntax {
@@ -326,7 +327,7 @@ std::string_view hint_at_file(std::string_view text) {
 }
 
 template <class Parse>
-Diagnosed<FilePointer> build_tree(SourcePointer source, Parse parse_root, Span part) {
+Diagnosed<FilePointer> build_tree(SourcePointer source, Parse parse_root, Span part = {}) {
   auto file = std::make_shared<File>(std::move(source));
   Diagnostics diagnostics;
   if (file->source()->text.size() > source_bytes_max) {
@@ -346,14 +347,14 @@ Mutex large_texts;
 
 // A tree can be fifty times the size of its text, so it has a ceiling under a memory limit.
 template <class Parse>
-Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root, Span part = {}) {
+Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root) {
   constexpr uint64_t tree_bytes_min = 64 << 20;
-  if (program_memory_limit() == 0) return build_tree(std::move(source), parse_root, part);
+  if (program_memory_limit() == 0) return build_tree(std::move(source), parse_root);
   // The watcher, the reload and its notes each hold a copy of the text beside the tree.
   const uint64_t share = std::max(program_memory_limit() / 2, tree_bytes_min);
   const uint64_t bytes_max = share - std::min<uint64_t>(4 * source->text.size(), share / 2);
   const auto attempt = [&] {
-    auto tree = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root, part); });
+    auto tree = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root); });
     if (!tree) trim_heap();  // The next one may run on a thread that can't reuse this memory.
     return tree;
   };
@@ -379,8 +380,14 @@ Diagnosed<FilePointer> parse_file(std::string name, std::string text) {
   return parse_file(make_source(std::move(name), std::move(text)));
 }
 
+Diagnosed<FilePointer> parse_printed(const File& original, std::string text) {
+  return build_tree(make_source(std::string(original.name()), std::move(text)),
+                    [](Parser& parser) { parser.parse_file(); });
+}
+
+// The whole file has already fitted below the ceiling.
 Diagnosed<FilePointer> parse_block(SourcePointer source, Span span) {
-  return parse(std::move(source), [](Parser& parser) { parser.parse_file(); }, span);
+  return build_tree(std::move(source), [](Parser& parser) { parser.parse_file(); }, span);
 }
 
 Diagnosed<FilePointer> parse_body(SourcePointer source) {

@@ -6,6 +6,7 @@
 #include <ranges>
 
 #include "base/text.h"
+#include "syntax/parse_printed.h"
 #include "syntax/parser.h"
 #include "syntax/token_writer.h"
 
@@ -349,7 +350,7 @@ bool has_comments_of(const File& file, const File& other) {
 }
 
 FilePointer print_with_exact_places(const File& file) {
-  auto printed = parse_file(file.name(), Printer(file, Places::exact).print_file(file));
+  auto printed = parse_printed(file, Printer(file, Places::exact).print_file(file));
   ASSERT(printed.has_value());
   return *std::move(printed);
 }
@@ -357,7 +358,7 @@ FilePointer print_with_exact_places(const File& file) {
 // With estimated positions, a line comment can end up in a place where its line end breaks a
 // statement.
 FilePointer print_with_estimated_places(const File& file) {
-  auto printed = parse_file(file.name(), Printer(file, Places::estimated).print_file(file));
+  auto printed = parse_printed(file, Printer(file, Places::estimated).print_file(file));
   if (!printed || !has_comments_of(file, **printed)) return print_with_exact_places(file);
   return *std::move(printed);
 }
