@@ -366,6 +366,15 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
             self.assertRegex(self.get(ui, path)[1], "X-License")
             self.assertNotIn("private", self.get(ui, path)[1])
 
+    def test_a_listed_header_without_a_value_is_reported_but_not_quoted(self):
+        url, requests = self.record()
+        reader = {"periodic": {"interval": 100, "exporter": {"otlp": {
+            "protocol": "http/protobuf", "endpoint": url, "headers_list": "X-Team=red,X-License: private"}}}}
+        self.run_collector(SMALL + "  telemetry: " + json.dumps({"metrics": {"readers": [reader]}}))
+        self.assertEqual(eventually(requests.pop)[1]["X-Team"], "red")
+        self.assertIn("an entry of headers_list has no", self.collector.log())
+        self.assertNotIn("private", self.collector.log())
+
     def test_a_number_with_a_comment_is_whole_as_a_text(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder)
         server.requests = []

@@ -96,6 +96,11 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
       {"protocol", "endpoint", "insecure", "certificate", "client_certificate", "client_key",
        "headers", "headers_list", "compression", "timeout", "temporality_preference"},
       diagnostics);
+  // The message doesn't quote the entry, because it may be a token.
+  for (const std::string_view header : split(otlp.text_of("headers_list"), ','))
+    if (!trim(header).empty() && !header.contains('='))
+      diagnostics.add(Severity::warning, "an entry of headers_list has no `=`, and is left out",
+                      otlp.line);
   const auto add = [&](Settings map, const std::string& id, YamlNode settings) {
     add_member(map, {id, entry.line, std::move(settings)});
   };
