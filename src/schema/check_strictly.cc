@@ -30,8 +30,8 @@ const Variables& no_variables() {
 std::vector<const syntax::Expression*> separate_parts(const syntax::Expression& expression) {
   // The other parts of a loop may use its variables.
   if (const auto* loop = syntax::as<syntax::LoopExpression>(expression)) return {loop->collection};
-  constexpr size_t steps_max =
-      100;  // Each part is read again, so a long chain is taken apart at once.
+  // Each part is read again, so a long chain is taken apart at once.
+  constexpr size_t steps_max = 100;
   const auto* binary = syntax::as<syntax::BinaryExpression>(expression);
   if (binary != nullptr && syntax::chain_of(*binary).size() <= steps_max)
     return {binary->left, binary->right};
