@@ -85,8 +85,7 @@ class ManyConnections(Story):
         eventually(lambda: self.alloy.metric_sum(COUNTERS["otelcol.receiver.tcplog"]) == CONNECTIONS, 120, "all lines to be taken")
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
-    def test_the_backlogs_of_many_containers_arrive_although_they_fill_the_memory(self):
-        count, lines = 250, 1000
+    def read_containers(self, count, lines, limit):
         engine = self.enter(Containers(lines))
         self.addCleanup(engine.closing.set)
         targets = ",".join(f'{{__meta_docker_container_id = "{i}", number = "{i}"}}' for i in range(count))
@@ -95,8 +94,16 @@ class ManyConnections(Story):
           targets = [{targets}]
           forward_to = [loki.write.a.receiver]
         }}'''
-        alloy = self.enter(Alloy(self.folder, config, wrap=["env", "GOMEMLIMIT=48MiB"]))
+        alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={limit}"]))
         eventually(lambda: alloy.metric_sum("alloy_writer_received_entries_total") == count * lines, 120, "all lines to be taken")
+        return alloy
+
+    def test_the_backlogs_of_many_containers_arrive_although_they_fill_the_memory(self):
+        self.read_containers(250, 1000, "48MiB")
+
+    def test_the_readers_of_containers_keep_no_buffers_after_their_backlogs(self):
+        alloy = self.read_containers(200, 3000, "off")
+        eventually(lambda: alloy.metric_sum("go_memstats_heap_inuse_bytes") < 32 * MIB, what="the memory to be freed")
 
     def test_many_files_behind_a_stage_wait_for_a_full_queue_within_the_limit(self):
         for number in range(400):

@@ -7,8 +7,7 @@
 
 namespace alloy {
 
-inline void drop_front(std::string& buffer, size_t bytes) {
-  constexpr size_t spare_bytes_max = 32 << 10;
+inline void drop_front(std::string& buffer, size_t bytes, size_t spare_bytes_max = 32 << 10) {
   buffer.erase(0, bytes);
   if (buffer.capacity() > 4 * buffer.size() + spare_bytes_max) buffer.shrink_to_fit();
 }

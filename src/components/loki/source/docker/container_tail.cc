@@ -296,13 +296,14 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   if (rotation_.compresses && place_.is_within_line()) from_ = From::beginning;
   has_rest_ |= is_leaving_ && end_read_.empty() && !inspected &&
                inspected.error().kind() != ErrorKind::not_found;
-  CO_TRY(const auto about, std::move(inspected));
-  const JsonNode state = about.root()["State"];
-  const bool has_terminal = about.root()["Config"]["Tty"].boolean();
+  CO_TRY(std::optional<JsonDocument> about, std::move(inspected));
+  const JsonNode state = about->root()["State"];
+  const bool has_terminal = about->root()["Config"]["Tty"].boolean();
   const bool is_alive = state["Running"].boolean();
   const std::string finished(state["FinishedAt"].text());
   latest_run_ = {std::string(state["StartedAt"].text()), &environment_.clock};
-  CO_TRY(about.check());
+  CO_TRY(about->check());
+  about.reset();  // A log is followed for days.
   // One that has ended has nothing new to say since we have read to the end. The engine's clock and
   // ours need not agree.
   if (!is_alive && !finished.empty() && finished == end_read_) co_return Result<>();

@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/system/may_create.h"
 #include "base/text.h"
+#include "components/shared/incoming/stream_buffer.h"
 #include "net/socket/dry_run_ports.h"
 #include "net/socket/system_error.h"
 
@@ -78,7 +79,7 @@ class StreamSink final : public QueueSink {
          rest.remove_prefix(end + 1))
       take_line(*handler, rest.substr(0, end));
     if (!is_broken_ && rest.size() > line_size_max) take_line(*handler, rest);
-    buffer_.erase(0, buffer_.size() - rest.size());
+    drop_front(buffer_, buffer_.size() - rest.size());
   }
   void finish(const incoming::Ends&, const Result<>& ending) override {
     if (!ending) current_.get()->counters.tcp_errors.add();
