@@ -230,7 +230,9 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
       if (origin.kept != nullptr) *origin.kept = std::make_shared<Handover>(std::move(handover));
       co_return result;
     }
+    ++self->pausing_;
     co_await clock.sleep(pause, stop);
+    --self->pausing_;
     has_waited = true;
   }
   if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);
