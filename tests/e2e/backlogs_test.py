@@ -112,6 +112,8 @@ class Tenants(StoreStory):
         self.assertEqual(self.check_arrivals(self.own), 0)
 
     def test_the_backlog_of_a_removed_endpoint_goes_to_nobody_and_waits_for_its_return(self):
+        # A second attempt shows that the outage is known. Before that, a removed endpoint would get a last chance.
+        eventually(lambda: self.backend.failures.count(("hosted/a", 503)) >= 2, what="a second attempt")
         self.reload(self.config("c", "b"))
         self.backend.status = 200
         eventually(lambda: len(self.backend.taken["hosted/b"]) >= ITEMS, what="the other tenant's samples")
