@@ -5,6 +5,7 @@
 #include "app/windows_certificate_filter.h"
 #include "base/text.h"
 #include "net/tls/tls_context.h"
+#include "schema/guards/guard_gaps.h"
 #include "schema/guards/guards.h"
 #include "values/secret.h"
 
@@ -24,7 +25,7 @@ struct BasicArguments {
 };
 
 struct FilterArguments {
-  std::optional<std::vector<std::string>> paths;
+  std::optional<std::vector<GuardPath>> paths;
   std::optional<bool> authenticate_matching_paths = true;  // It has no value if it is null.
 
   static constexpr auto schema() {
@@ -34,6 +35,11 @@ struct FilterArguments {
             "authenticate_matching_paths",
             "Whether requests to these paths need credentials, or requests to all others.")
             .guard());
+  }
+  std::vector<std::string> texts() const {
+    std::vector<std::string> all;
+    for (const GuardPath& path : paths.value_or(std::vector<GuardPath>())) all.push_back(path.text);
+    return all;
   }
   bool has_lost_paths() const { return paths && paths->empty(); }
   // Either meaning of the list would open the server if the other was meant.
@@ -248,7 +254,8 @@ void clear_newlines(AuthArguments& auth) {
     if (trim(text, "\r\n").empty()) text.clear();
   };
   if (auth.basic && auth.basic->password) clear(auth.basic->password->value);
-  if (auth.filter && auth.filter->paths) std::ranges::for_each(*auth.filter->paths, clear);
+  if (auth.filter && auth.filter->paths)
+    std::ranges::for_each(*auth.filter->paths, clear, &GuardPath::text);
 }
 
 // A file leaves a newline at the end of a path, and a variable that isn't set two slashes in a row.
@@ -267,7 +274,7 @@ std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
                 .password = basic.password.value_or(Secret()).value,
                 .allows_empty_password = !basic.password};
   if (const auto& filter = arguments.auth->filter; filter && !filter->is_in_doubt()) {
-    auth.paths = filter->paths.value_or(std::vector<std::string>());
+    auth.paths = filter->texts();
     auth.authenticate_matching_paths = *filter->authenticate_matching_paths;
     // Every path begins with the empty text, which is what a variable gives that isn't set.
     if (!auth.authenticate_matching_paths) std::erase(auth.paths, "");
@@ -363,8 +370,8 @@ class HttpBlock final : public runtime::ConfiguredService {
     const std::string base = http_.ui_path();
     if (base.empty() || !filter.paths || filter.authenticate_matching_paths != true) return;
     const auto is_listed = [&](const std::string& route) {
-      return std::ranges::any_of(*filter.paths,
-                                 [&](const std::string& path) { return route.starts_with(path); });
+      return std::ranges::any_of(
+          *filter.paths, [&](const GuardPath& path) { return route.starts_with(path.text); });
     };
     for (const std::string route : {"/api/v0/web/components/", "/api/v1/", "/graphql"}) {
       if (!is_listed(route) || is_listed(base + route)) continue;
@@ -383,14 +390,20 @@ class HttpBlock final : public runtime::ConfiguredService {
           "needs credentials");
       return;
     }
+    for (const GuardPath& path : filter.paths.value_or(std::vector<GuardPath>())) {
+      if (!path.lacks_part) continue;
+      logger_.warn("auth.filter.paths has a path that may lack a part, because a value is empty",
+                   {{"path", path.text}});
+    }
+    const std::vector<std::string> paths = filter.texts();
     if (*filter.authenticate_matching_paths && !filter.paths)
       logger_.warn("auth.filter.paths is empty, so no path needs credentials");
-    if (*filter.authenticate_matching_paths && filter.paths && contains(*filter.paths, ""))
+    if (*filter.authenticate_matching_paths && contains(paths, ""))
       logger_.warn("auth.filter.paths contains an empty text, so every path needs credentials");
-    if (*filter.authenticate_matching_paths || !filter.paths) return;
-    if (contains(*filter.paths, ""))
+    if (*filter.authenticate_matching_paths) return;
+    if (contains(paths, ""))
       logger_.warn("auth.filter.paths contains an empty text, which exempts no path");
-    if (contains(*filter.paths, "/"))
+    if (contains(paths, "/"))
       logger_.warn("auth.filter.paths exempts \"/\", so no path needs credentials");
   }
 

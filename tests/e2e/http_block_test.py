@@ -1,6 +1,7 @@
 """The `http` block: certificates that are replaced while the program runs, clients' certificates, filters."""
 import os
 import pathlib
+import re
 import socket
 import ssl
 import subprocess
@@ -155,6 +156,18 @@ class Auth(Story):
                                        ' authenticate_matching_paths = false\n }'),
                          {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
         self.assertIn("which exempts no path", (self.folder / "alloy.log").read_text())
+
+    def test_each_path_that_lacks_a_part_is_named(self):
+        unset = 'sys.env("NOT_SET_ANYWHERE")'
+        lacking = {"/api": f'"/api" + {unset}', "/b": '"/b" + local.file.empty.content', "/c": "d.d.path", "/d": f'{unset} + "/d"',
+                   "/e/f": f'file.path_join("/e", {unset}, "f")', "/g": f'string.format("/g%.6s", {unset})'}
+        chosen = ['"/metrics"', '"/h" + ""', f'coalesce({unset}, "/i")', f'"/j" + coalesce({unset}, "/k")', f'if {unset} == "" then "/l" else "/m"']
+        (self.folder / "empty").touch()
+        more = (f'local.file "empty" {{ filename = "{self.folder}/empty" }}\n'
+                f'declare "d" {{\nexport "path" {{ value = "/c" + {unset} }}\n}}\nd "d" {{ }}\n')
+        statuses = self.statuses(f'filter {{\n paths = [{", ".join([*lacking.values(), *chosen])}]\n authenticate_matching_paths = false\n }}', more)
+        self.assertEqual(statuses, {"/-/ready": 401, "/metrics": 200, "/-/healthy": 401})
+        self.assertEqual(set(re.findall(r"may lack a part.* path=(\S+)", (self.folder / "alloy.log").read_text())), set(lacking))
 
     def test_a_path_that_is_only_a_newline_covers_everything(self):
         self.assertEqual(set(self.statuses('filter { paths = ["\\n"] }').values()), {401})

@@ -72,25 +72,45 @@ std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& 
 
 using Paths = std::set<std::string, std::less<>>;
 
-// Returns the folders in which the paths of a list would name something if a gap were filled. A
-// search that can't be finished makes each of the paths suspect that ends like a folder.
-Paths find_left_over_folders(const std::vector<std::string>& paths,
-                             const syntax::Expression& expression, const Evaluation& evaluation) {
-  Paths folders;
-  const bool is_finished = visit_with_filled_gaps(expression, evaluation, [&](const Value& list) {
-    for (size_t i = 0; list.is_array() && i < list.as_array()->size(); ++i) {
-      const std::string filled = to_text(list.as_array()->at(i)).value_or("");
-      size_t slash = filled.find(fmt::format("/{}", gap_filler));
-      // A format may have cut the filler short.
-      if (slash == filled.npos) slash = filled.rfind(fmt::format("/{}", gap_filler.substr(0, 4)));
-      if (slash == std::string::npos) continue;
-      folders.insert(filled.substr(0, slash + 1));
-      folders.insert(filled.substr(0, slash));  // file.path_join leaves no slash at the end.
+// What is left of the paths of a list because of its gaps.
+struct LeftOver {
+  Paths folders;  // The paths would name something in them.
+  Paths others;
+  bool is_complete = false;  // All gaps have been tried.
+
+  void add(std::string filled) {
+    size_t begin = filled.find(gap_filler);
+    // A format may have cut the filler short.
+    if (begin == filled.npos) begin = filled.rfind(gap_filler.substr(0, 4));
+    if (begin == filled.npos) return;
+    if (const size_t slash = filled.find(fmt::format("/{}", gap_filler)); slash != filled.npos)
+      add_folder(filled.substr(0, slash));
+    else if (begin > 0 && filled[begin - 1] == '/')
+      add_folder(filled.substr(0, begin - 1));
+    for (; begin != filled.npos; begin = filled.find(gap_filler, begin)) {
+      const std::string_view rest = std::string_view(filled).substr(begin);
+      const auto end = std::ranges::mismatch(rest, gap_filler).in1;
+      filled.erase(begin, static_cast<size_t>(end - rest.begin()));
     }
+    others.insert(without_slashes(std::move(filled)));
+  }
+  void add_folder(const std::string& folder) {
+    folders.insert({folder + '/', folder});  // file.path_join leaves no slash at the end.
+  }
+  // Functions differ in which slashes they leave around an empty part.
+  static std::string without_slashes(std::string path) {
+    std::erase(path, '/');
+    return path;
+  }
+};
+
+LeftOver find_left_over(const syntax::Expression& expression, const Evaluation& evaluation) {
+  LeftOver left;
+  left.is_complete = visit_with_filled_gaps(expression, evaluation, [&](const Value& list) {
+    for (size_t i = 0; list.is_array() && i < list.as_array()->size(); ++i)
+      left.add(to_text(list.as_array()->at(i)).value_or(""));
   });
-  for (const std::string& path : paths)
-    if (!is_finished && path.ends_with('/')) folders.insert(path);
-  return folders;
+  return left;
 }
 
 size_t count_empty_quotations(std::string_view text) {
@@ -221,13 +241,17 @@ bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& eval
   });
 }
 
-void clear_left_over_folders(std::vector<std::string>& paths, const syntax::Expression& expression,
-                             const Evaluation& evaluation) {
-  Paths left_over = find_left_over_folders(paths, expression, evaluation);
+// A search that can't be finished makes each of the paths suspect.
+void settle_paths(std::vector<GuardPath>& paths, const syntax::Expression& expression,
+                  const Evaluation& evaluation) {
+  LeftOver left = find_left_over(expression, evaluation);
   if (has_hidden_part(expression, evaluation.scope) || has_empty_part(expression, evaluation))
-    left_over.emplace("/");
-  for (std::string& path : paths)
-    if (left_over.contains(path)) path.clear();
+    left.folders.emplace("/");
+  for (auto& [text, lacks_part] : paths) {
+    if (left.folders.contains(text) || (!left.is_complete && text.ends_with('/'))) text.clear();
+    lacks_part = !text.empty() &&
+                 (!left.is_complete || left.others.contains(LeftOver::without_slashes(text)));
+  }
 }
 
 }  // namespace alloy

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/error.h"
+#include "base/member_traits.h"
 #include "values/evaluate.h"
 
 namespace alloy {
@@ -19,8 +21,23 @@ inline constexpr std::string_view text_has_gap_name = "text has gap";
 // Tells whether a truth value depends on a call such as to_bool() that has got an empty text.
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation);
 
-// Makes each path empty that is only a folder because its last part has turned out empty.
-void clear_left_over_folders(std::vector<std::string>& paths, const syntax::Expression& expression,
-                             const Evaluation& evaluation);
+// An element of the only guard that is a list.
+struct GuardPath {
+  std::string text;
+  bool lacks_part = false;  // It would be another path if no part had turned out empty.
+  bool operator==(const GuardPath&) const = default;
+};
+
+template <>
+struct MemberTraits<GuardPath> {
+  static constexpr std::string_view name = "string";
+  static Result<GuardPath> parse(std::string_view text) { return GuardPath{std::string(text)}; }
+  static std::string format(const GuardPath& path) { return path.text; }
+};
+
+// Makes each path empty that is only a folder because its last part has turned out empty, and marks
+// the others that lack a part.
+void settle_paths(std::vector<GuardPath>& paths, const syntax::Expression& expression,
+                  const Evaluation& evaluation);
 
 }  // namespace alloy

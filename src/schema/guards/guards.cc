@@ -235,8 +235,7 @@ void settle_guard(const FoundField& guard, const syntax::Expression& expression,
   // The only guard that is a list is that of the paths which need credentials, or need none. A path
   // of which only a folder is left would cover all others in it, so it counts as empty.
   if (type.element->kind == MemberKind::list)
-    clear_left_over_folders(*static_cast<std::vector<std::string>*>(content), expression,
-                            evaluation);
+    settle_paths(*static_cast<std::vector<GuardPath>*>(content), expression, evaluation);
   if (is_zero(*type.element, content) &&
       empty_choice_of(expression, &evaluation.scope) != EmptyChoice::none)
     set_zero(type, guard.member());
