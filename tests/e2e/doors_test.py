@@ -648,6 +648,16 @@ class Yaml(DoorStory):
             for door in doors:
                 self.assertRegex(done.stderr, rf"c.yaml:\d+: .*{door.label}: auth names no authenticator")
 
+    def test_the_words_of_a_referenced_file_do_not_garble_the_message_about_it(self):
+        door = next(door for door in self.doors if door.yaml_path and door.guard == "auth")
+        for text, message in (("authenticator:\n", "auth names no authenticator"),
+                              ("not", 'the extension "${file:a}" is not in use'),
+                              ("use", 'the extension "${file:a}" is not in use')):
+            (self.folder / "a").write_text(text)
+            done = subprocess.run([ALLOY, "otel", "validate", self.write([door], "${file:a}")], capture_output=True,
+                                  text=True, timeout=60 * BUSY, check=False, cwd=self.folder)
+            self.assertIn(f"{door.label}: {message}\n", done.stderr)
+
     def test_an_emptied_list_of_users_lets_none_of_them_in(self):
         door, users = Door("otelcol.exporter.prometheus_endpoint/auth", self.certificate), self.folder / "users"
         users.write_text("ann:old")

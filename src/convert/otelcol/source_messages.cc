@@ -10,6 +10,19 @@
 namespace alloy::convert::otelcol {
 namespace {
 
+// These phrases report what a reference has left empty or wrong, so its value often has one of
+// their words. A reference in such a place would garble the phrase, and give the value away.
+constexpr std::string_view own_phrases[] = {"auth names no authenticator",
+                                            "names no authenticator",
+                                            "the extension",
+                                            "is not in use",
+                                            "is not set",
+                                            "expected a map, got",
+                                            "cannot unmarshal",
+                                            "is set in two places",
+                                            "there is no counterpart of",
+                                            "refuses every client, because"};
+
 // The error for a pattern quotes it from an open bracket to its end, with its escapes resolved.
 bool is_open_class_of(std::string value, std::string quoted) {
   constexpr size_t end_bytes_min = 4;
@@ -79,6 +92,10 @@ void MergedSources::forget_values_in(std::string_view shown) {
   hidden.remove_values_in(shown);
   std::erase_if(replacements, [&](const auto& each) { return !hidden.has(each.value); });
   references = pieces = {};
+  // The longest match wins, so a phrase hides its words, but no value that has it.
+  for (const std::string_view phrase : own_phrases)
+    for (ReferenceIndex* index : {&references, &pieces})
+      index->add(std::string(phrase), std::string(phrase));
   for (const Replacement& each : replacements) {
     const std::string quoted = quote(each.value);
     ReferenceIndex& index = each.is_piece ? pieces : references;
