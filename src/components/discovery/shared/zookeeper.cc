@@ -29,19 +29,20 @@ constexpr size_t paths_bytes_max = 256 << 20;
 // The server answers one request at a time, and only adds short notifications.
 constexpr size_t inbox_bytes_max = 4 * size_t{message_size_max};
 
-// One connection: a task of its own reads, everything else is on the same strand.
+// One connection. Tasks of its own read and write on the same strand, so that each wait for them
+// can have a timeout and a stop.
 class Connection {
  public:
   explicit Connection(AnyExecutor strand)
-      : socket_(strand), reading_(strand, TaskGroup::Strands::shared) {}
+      : socket_(strand), transfers_(strand, TaskGroup::Strands::shared) {}
 
   void open(tcp::endpoint server, std::string first) {
-    reading_.spawn(run(this, std::move(server), std::move(first)));
+    transfers_.spawn(run(this, std::move(server), std::move(first)));
   }
   Task<> close() {
     boost::system::error_code ignored;
     socket_.close(ignored);
-    co_await reading_.join();
+    co_await transfers_.join();
   }
   // The next message; none when nothing came in time.
   Task<Result<std::optional<std::string>>> next(Duration timeout, StopToken stop) {
@@ -56,15 +57,27 @@ class Connection {
     inbox_bytes_ -= sizeof(message) + message.size();
     co_return message;
   }
-  Task<Result<>> send(std::string frame) {
+  // After a failure, the connection can only be closed.
+  Task<Result<>> send(std::string frame, Duration timeout, StopToken stop) {
+    transfers_.spawn(write_and_tell(this, std::move(frame)));
+    const Wake wake = co_await has_written_.wait(stop, timeout);
+    if (wake == Wake::stopped) co_return fail("stopped", ErrorKind::stopped);
+    if (wake == Wake::elapsed) co_return fail("ZooKeeper does not read its request");
+    co_return written_;
+  }
+
+ private:
+  static Task<> write_and_tell(Connection* self, std::string frame) {
+    self->written_ = co_await self->write(std::move(frame));
+    self->has_written_.notify();
+  }
+  Task<Result<>> write(std::string frame) {
     boost::system::error_code error;
     co_await asio::async_write(socket_, asio::buffer(frame),
                                asio::redirect_error(asio::use_awaitable, error));
     if (error) co_return fail("writing to ZooKeeper: " + error.message());
     co_return Result<>();
   }
-
- private:
   static Task<> run(Connection* self, tcp::endpoint server, std::string first) {
     auto result = co_await self->read_all(std::move(server), std::move(first));
     self->problem_ = result ? "ZooKeeper closed the connection" : result.error().message();
@@ -74,7 +87,7 @@ class Connection {
     boost::system::error_code error;
     co_await socket_.async_connect(server, asio::redirect_error(asio::use_awaitable, error));
     if (error) co_return fail("connecting to ZooKeeper: " + error.message());
-    CO_TRY(co_await send(std::move(first)));
+    CO_TRY(co_await write(std::move(first)));
     while (true) {
       std::string head(frame_head_size, '\0');
       co_await asio::async_read(socket_, asio::buffer(head),
@@ -101,7 +114,9 @@ class Connection {
   size_t inbox_bytes_ = 0;
   std::string problem_;
   Event arrived_;
-  TaskGroup reading_;
+  Result<> written_;
+  Event has_written_;
+  TaskGroup transfers_;
 };
 
 class Zookeeper final : public Discoverer {
@@ -181,7 +196,7 @@ Task<Result<>> Zookeeper::follow(Connection* connection, TargetSink* sink, StopT
     }
     CO_TRY(const auto message, co_await connection->next(timeout / 3, stop));
     if (!message) {
-      CO_TRY(co_await connection->send(ping_request()));
+      CO_TRY(co_await connection->send(ping_request(), timeout, stop));
       CO_TRY(const auto answer, co_await connection->next(timeout, stop));
       if (!answer) co_return fail("ZooKeeper does not answer");
       CO_TRY(const auto reply, parse_reply(*answer));
@@ -196,7 +211,8 @@ Task<Result<>> Zookeeper::follow(Connection* connection, TargetSink* sink, StopT
 Task<Result<std::optional<std::string>>> Zookeeper::ask(Connection* connection, Operation operation,
                                                         std::string path, StopToken stop) {
   last_id_ = last_id_ == INT32_MAX ? 1 : last_id_ + 1;
-  CO_TRY(co_await connection->send(watch_request(last_id_, operation, path)));
+  CO_TRY(
+      co_await connection->send(watch_request(last_id_, operation, path), options_.timeout, stop));
   while (true) {
     CO_TRY(auto message, co_await connection->next(options_.timeout, stop));
     if (!message) co_return fail("ZooKeeper does not answer");
