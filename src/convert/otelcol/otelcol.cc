@@ -46,6 +46,8 @@ Conversion convert_wired(const Input& input, Wiring wiring) {
   if (wiring == Wiring::as_collector) {
     apply_feature_gates(*root, {}, result.diagnostics);
     normalise_service(*root, result.diagnostics);
+  } else if (!check_pairs(*root, result.diagnostics)) {
+    return result;
   }
   if (result.diagnostics.has(Severity::critical)) return result;
   constexpr std::string_view decoding =

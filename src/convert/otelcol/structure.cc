@@ -130,6 +130,20 @@ void leave_out_profiles(YamlNode& pipelines, Diagnostics& diagnostics) {
 
 }  // namespace
 
+// The translation looks for each component in each pipeline.
+bool check_pairs(const YamlNode& root, Diagnostics& diagnostics) {
+  constexpr size_t pairs_max = 25'000'000;
+  size_t components = 0;
+  for (const Section section : sections) components += members_below(&root, key_of(section)).size();
+  const auto all = members_below(root.find("service"), "pipelines");
+  if (all.size() * components <= pairs_max) return true;
+  diagnostics.add(Severity::critical,
+                  fmt::format("{} pipelines times {} components are more than {}", all.size(),
+                              components, pairs_max),
+                  all.front().line);
+  return false;
+}
+
 void normalise_service(YamlNode& root, Diagnostics& diagnostics) {
   if (const YamlNode* kind = root.find("kind");
       kind != nullptr && root.find("apiVersion") != nullptr) {
@@ -143,17 +157,7 @@ void normalise_service(YamlNode& root, Diagnostics& diagnostics) {
       diagnostics.add(Severity::warning, part.key + " is no map, and is left out", part.line);
     part.value = {.line = part.line};
   }
-  // The translation looks for each component in each pipeline.
-  constexpr size_t pairs_max = 25'000'000;
-  size_t components = 0;
-  for (const Section section : sections) components += members_below(&root, key_of(section)).size();
-  if (const auto all = members_below(root.find("service"), "pipelines");
-      all.size() * components > pairs_max) {
-    return diagnostics.add(Severity::critical,
-                           fmt::format("{} pipelines times {} components are more than {}",
-                                       all.size(), components, pairs_max),
-                           all.front().line);
-  }
+  if (!check_pairs(root, diagnostics)) return;
   Settings(root).if_given("service", [&](Settings service) {
     normalise_extensions(root, service, diagnostics);
     service.if_given("pipelines", [&](Settings pipelines) {

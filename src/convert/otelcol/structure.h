@@ -19,6 +19,10 @@ struct StructureError {
   std::string advice = {};
 };
 
+// Returns false and reports it if the pipelines times the components are too many to translate.
+// normalise_service() includes this check.
+bool check_pairs(const YamlNode& root, Diagnostics& diagnostics);
+
 // Brings `service` into the form that the checks below expect, without pipelines of profiles or
 // the processor `spanmetrics`, and reports what has the wrong shape. Only a configuration with the
 // Collector's wiring needs it.
