@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <optional>
 #include <set>
 
@@ -90,6 +91,17 @@ class TrialJudge {
   struct Text {
     syntax::FilePointer file;
     std::optional<syntax::Range> import;  // The import.string in a file that leads to this text.
+    // Names the innermost block from each offset on, by its index.
+    std::map<uint32_t, std::optional<size_t>> innermost = {{0, std::nullopt}};
+
+    std::optional<size_t> block_at(uint32_t offset) const {
+      return std::prev(innermost.upper_bound(offset))->second;
+    }
+    // A block comes before those within it.
+    void add(const syntax::BlockStatement& block, size_t index) {
+      innermost.emplace(block.end.offset + 1, block_at(block.start.offset));
+      innermost[block.start.offset] = index;
+    }
   };
   // A block of a module, as opposed to one within the arguments of a component.
   struct Block {
@@ -103,9 +115,13 @@ class TrialJudge {
     if (!file) return;
     texts_.push_back({*file, import});
     const size_t text = texts_.size() - 1;
+    texts_by_name_[std::string((*file)->name())].push_back(text);
     const auto model = runtime::Model::of(runtime::statements_of((*file)->body(), *file));
     model->for_each_block([&](const auto&, const runtime::ModelBlock& block) {
-      if (block.kind != runtime::BlockKind::local) blocks_.push_back({block.statement, text, {}});
+      if (block.kind != runtime::BlockKind::local) {
+        texts_[text].add(*block.statement, blocks_.size());
+        blocks_.push_back({block.statement, text, {}});
+      }
       std::ranges::move(block.references(), std::back_inserter(blocks_.back().references));
       own_names_.insert(block.defined_name());
       if (block.kind == runtime::BlockKind::import) add_import(block, text);
@@ -183,23 +199,24 @@ class TrialJudge {
     return most;
   }
 
-  // Returns the innermost block around the place in each text of that name.
-  std::vector<Block> blocks_at(const syntax::Range& place) const {
-    std::vector<Block> found;
-    for (const Block& block : blocks_) {
-      if (texts_[block.text].file->name() != place.file) continue;
-      const uint32_t offset = place.start.offset;
-      if (offset < block.statement->start.offset || offset > block.statement->end.offset) continue;
-      if (!found.empty() && found.back().text == block.text) found.pop_back();
-      found.push_back(block);
+  // Returns the innermost block around the place, unless several texts of that name have one there.
+  const Block* block_at(const syntax::Range& place) const {
+    const auto named = texts_by_name_.find(place.file);
+    if (named == texts_by_name_.end()) return nullptr;
+    const Block* found = nullptr;
+    for (const size_t text : named->second) {
+      const auto index = texts_[text].block_at(place.start.offset);
+      if (!index) continue;
+      if (found != nullptr) return nullptr;
+      found = &blocks_[*index];
     }
     return found;
   }
 
   Dependence dependence_of(const syntax::Diagnostic& error) const {
-    const std::vector<Block> blocks = blocks_at(error.range);
-    if (blocks.size() != 1 || is_about_files(error.message)) return Dependence::outside;
-    const Block& block = blocks.front();
+    const Block* const found = block_at(error.range);
+    if (found == nullptr || is_about_files(error.message)) return Dependence::outside;
+    const Block& block = *found;
     if (settings_.contains(block.statement->name)) return Dependence::outside;
     if (block.statement->start.offset == error.range.start.offset)
       return dependence_of(block, Lists::are_wiring);
@@ -209,7 +226,7 @@ class TrialJudge {
 
   // The text of an import.string is no file that the user could open.
   syntax::Diagnostic placed_in_files(syntax::Diagnostic error) const {
-    const auto& import = texts_[blocks_at(error.range).front().text].import;
+    const auto& import = texts_[block_at(error.range)->text].import;
     if (!import) return error;
     error.message = "in the imported text, " + error.to_string();
     error.range = *import;
@@ -218,7 +235,8 @@ class TrialJudge {
 
   EvaluationBudget budget_{runtime::validation_limits};
   std::vector<Text> texts_;
-  std::vector<Block> blocks_;  // Each comes before those within it.
+  std::map<std::string, std::vector<size_t>, std::less<>> texts_by_name_;
+  std::vector<Block> blocks_;
   // The configuration defines these names: declares, imports and the variables of foreach.
   std::set<std::string, std::less<>> own_names_;
   std::set<std::string, std::less<>> settings_ = {"logging", "tracing"};  // Blocks of the program.

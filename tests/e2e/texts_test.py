@@ -532,10 +532,18 @@ class Commands(Story):
         (self.folder / "a.yaml").write_text("".join(f"{'ab'[i % 2]}::c::k{i}: 1\n" for i in range(300_000)))
         self.assertEqual(self.command("otel", "validate", "--config=a.yaml")[0], 1)
 
+    def test_countless_imports_that_fail_in_a_trial_take_linear_time(self):
+        use = 'import.string "m#" { content = `declare "d" {\nlocals { a = 1 + [] }\n}` }\nm#.d "x" { }\n'
+        (self.folder / "a.alloy").write_text("".join(use.replace("#", f"{i:05}") for i in range(15_000)))
+        done = subprocess.run(["prlimit", "--cpu=15", ALLOY, "validate", "--strict", "a.alloy"], cwd=self.folder, capture_output=True,
+                              text=True, timeout=300 * BUSY)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("in the imported text", done.stderr)
+
     def test_countless_pipelines_with_countless_components_are_refused(self):
         pipelines = {f"logs/{i}": {"receivers": [f"forward/{i}"], "exporters": [f"forward/{i + 1}"]} for i in range(12_000)}
         (self.folder / "c.yaml").write_text(json.dumps({"connectors": {f"forward/{i}": None for i in range(12_001)}, "service": {"pipelines": pipelines}}))
-        for arguments in (["otel", "validate", "--config=c.yaml"], ["convert", "-f", "otel", "c.yaml"]):
+        for arguments in (["otel", "validate", "--config=c.yaml"], ["convert", "-f", "otel", "c.yaml"], ["convert", "-f", "otelcol", "c.yaml"]):
             status, output = self.command(*arguments)
             self.assertEqual(status, 1)
             self.assertIn("12000 pipelines times 12001 components are more than", output)
