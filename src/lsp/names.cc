@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/graph/model.h"
 #include "syntax/literal.h"
 
 namespace alloy::lsp {
@@ -119,9 +120,8 @@ size_t Names::module_at(const TextPointer& text, size_t offset) const {
 
 std::optional<Names::Found> Names::find(size_t module,
                                         std::span<const std::string_view> path) const {
-  constexpr size_t id_names_max = 8;  // No block that loads has more than five names.
   std::string id;
-  for (size_t names = 1; names <= std::min(path.size(), id_names_max); ++names) {
+  for (size_t names = 1; names <= std::min(path.size(), runtime::id_names_max); ++names) {
     if (names > 1) id += '.';
     id += path[names - 1];
     for (size_t at = module; at != no_module; at = modules_[at].outer) {

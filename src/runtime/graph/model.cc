@@ -199,7 +199,6 @@ std::unique_ptr<const Model> Model::of(const std::vector<SourcedStatement>& stat
 }
 
 std::optional<Model::Found> Model::find(const Reference& reference) const {
-  constexpr size_t id_names_max = 8;  // No block that loads has more than five names.
   std::string id;
   for (size_t names = 1; names <= std::min(reference.names.size(), id_names_max); ++names) {
     id.append(names > 1 ? "." : "").append(reference.names[names - 1].name);

@@ -26,6 +26,9 @@ struct ComponentType;
 
 namespace alloy::runtime {
 
+// A search for a block tries so many names of a reference. No block that loads has more than five.
+inline constexpr size_t id_names_max = 8;
+
 struct SourcedStatement {
   const syntax::Statement* statement;
   syntax::FilePointer file;
