@@ -45,7 +45,7 @@ class Accepting(Quiet):
 
 class RepeatedTexts(Story):
     def start(self, config, limit=LIMIT):
-        self.alloy = self.enter(Alloy(self.folder, config + 'otelcol.exporter.nop "end" { }\n', ["--stability.level=experimental"],
+        self.alloy = self.enter(Alloy(self.folder, config + 'otelcol.exporter.nop "end" { }\n', ["--stability.level=experimental", "--feature.community-components.enabled"],
                                       wrap=["env", f"GOMEMLIMIT={limit}"]))
 
     def push(self, signal, kind, arguments, bodies, more="", limit=LIMIT):
@@ -97,6 +97,19 @@ class RepeatedTexts(Story):
         self.push_within(15, "traces", "exporter.elasticsearch", f'client {{ endpoint = "http://{self.enter(Server(Accepting)).address}" }}',
                          request(span, attribute(1, b"a", b"1") * 200_000))
         eventually(lambda: self.alloy.metric_sum("otelcol_exporter_send_failed_spans_total") == 1)
+
+    def to_datadog(self):
+        url = f"http://{self.enter(Server(Accepting)).address}"
+        return ('hostname = "h"\napi { api_key = "k" }\nhost_metadata { enabled = false }\n'
+                + "".join(f'{signal} {{ endpoint = "{url}" }}\n' for signal in ("metrics", "logs", "traces")))
+
+    def test_items_for_datadog_that_share_countless_attributes(self):
+        resource = attribute(1, b"k", b"") * 10_000
+        for signal, name in (("traces", "spans"), ("logs", "log_records")):
+            with self.subTest(signal):
+                self.push_within(4, signal, "exporter.datadog", self.to_datadog(), request(field(2, b"") * 10_000, resource))
+                eventually(lambda: self.alloy.metric_sum(f"otelcol_exporter_sent_{name}_total") == 10_000, 60)
+                self.alloy.stop()
 
     def test_a_hint_that_names_a_long_value_again_and_again(self):
         quoted = field(1, field(1, b"a") + field(2, field(5, field(1, field(1, b'"' * (MIB // 4))))))

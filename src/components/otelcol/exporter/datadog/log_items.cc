@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <map>
+#include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "base/formats/cut_at_character.h"
 #include "base/time/time_layout.h"
+#include "components/otelcol/exporter/datadog/shared_tags.h"
 #include "components/otelcol/exporter/datadog/tags.h"
 #include "signals/otlp/any_value_json.h"
 #include "signals/otlp/messages.h"
@@ -42,6 +44,38 @@ std::string status_of_number(uint32_t number) {
   return std::string(names[std::min<size_t>((number - 1) / 4, names.size() - 1)]);
 }
 
+void append_member(std::string_view name, std::string_view json, std::string& out) {
+  out.append(json_string(name)).append(":").append(json) += ',';
+}
+
+// The attributes of the scope replace those of the resource.
+SharedTags shared_members(const otlp::Attributes& resource, const otlp::Attributes& scope) {
+  SharedTags::Values values;
+  for (const otlp::KeyValue& pair : resource) {
+    const bool is_reserved = pair.key == "hostname" || pair.key == "service";
+    values[is_reserved ? fmt::format("otel.{}", pair.key) : std::string(pair.key)] = &pair.value;
+  }
+  for (const otlp::KeyValue& pair : scope) values[std::string(pair.key)] = &pair.value;
+  return {std::move(values), [](std::string_view name, std::string_view text, std::string& out) {
+            append_member(name, json_string(text), out);
+          }};
+}
+
+// What records take from their resource. It is prepared once, so that no record has to read it.
+struct LogResource {
+  explicit LogResource(const otlp::Attributes& resource)
+      : members(shared_members(resource, {})),
+        host(host_of(resource)),
+        service(attribute_text(resource, "service.name")) {
+    for (const std::string& tag : tags_of(resource)) tags += (tags.empty() ? "" : ",") + tag;
+  }
+
+  SharedTags members;
+  std::string host;
+  std::string service;
+  std::string tags;
+};
+
 class LogItem {
  public:
   explicit LogItem(OutputBudget& budget) : budget_(budget) {}
@@ -68,7 +102,9 @@ class LogItem {
   void add_text(const std::string& name, std::string_view text) {
     members_[name] = json_string(text);
   }
-  bool has(const std::string& name) const { return members_.contains(name); }
+  void remove_those_of(const SharedTags& shared) {
+    std::erase_if(members_, [&](const auto& each) { return shared.find(each.first) != nullptr; });
+  }
 
   void take_record_attribute(const otlp::KeyValue& pair);
   void add_ids(std::string_view trace_hex, std::string_view span_hex);
@@ -76,19 +112,17 @@ class LogItem {
   std::string status;
   std::string own_tags;
 
-  std::string json() const {
+  std::string json(const SharedTags& shared) const {
     if (budget_.is_exceeded()) return {};  // The item is refused, and its text would take far more.
     std::string text = "{";
-    for (const auto& [name, value] : members_) {
-      if (text.size() > 1) text += ',';
-      text += json_string(name) + ":" + value;
-    }
-    return text + "}";
+    shared.write(members_, append_member, text);
+    text.back() = '}';
+    return text;
   }
 
  private:
   OutputBudget& budget_;
-  std::map<std::string, std::string> members_;
+  SharedTags::Own members_;
 };
 
 void LogItem::add_ids(std::string_view trace_hex, std::string_view span_hex) {
@@ -126,24 +160,14 @@ void LogItem::take_record_attribute(const otlp::KeyValue& pair) {
   }
 }
 
-std::string joined_tags(const otlp::Attributes& resource, const std::string& own) {
-  std::string text;
-  for (const std::string& tag : tags_of(resource)) text += (text.empty() ? "" : ",") + tag;
-  if (!own.empty()) text += (text.empty() ? "" : ",") + own;
-  return text;
-}
-
-std::string item_json(const otlp::Attributes& resource, const otlp::Scope& scope,
-                      const otlp::LogRecord& record, const std::string& usual_host,
-                      OutputBudget& budget) {
+// `of_scope` has the attributes of the scope that aren't among the shared members.
+std::string item_json(const LogResource& resource, const SharedTags& shared,
+                      const otlp::Attributes& of_scope, const otlp::LogRecord& record,
+                      const std::string& usual_host, OutputBudget& budget) {
   LogItem item(budget);
   for (const otlp::KeyValue& pair : record.attributes) item.take_record_attribute(pair);
-  for (const otlp::KeyValue& pair : resource) {
-    const bool is_reserved = pair.key == "hostname" || pair.key == "service";
-    item.add_text(is_reserved ? fmt::format("otel.{}", pair.key) : std::string(pair.key),
-                  pair.value.to_text());
-  }
-  for (const otlp::KeyValue& pair : scope.attributes) {
+  item.remove_those_of(shared);
+  for (const otlp::KeyValue& pair : of_scope) {
     item.add_text(std::string(pair.key), pair.value.to_text());
   }
   item.add_ids(to_hex(record.trace_id), to_hex(record.span_id));
@@ -166,15 +190,16 @@ std::string item_json(const otlp::Attributes& resource, const otlp::Scope& scope
   if (item.message.empty()) item.message = record.body.to_text();
   item.message.resize(cut_at_character(item.message, message_bytes_max).size());
   item.add_text("message", item.message);
-  std::string host = host_of(resource);
+  std::string host = resource.host;
   if (host.empty()) host = host_of(record.attributes);
   item.add_text("hostname", host.empty() ? usual_host : host);
-  std::string service = attribute_text(resource, "service.name");
+  std::string service = resource.service;
   if (service.empty()) service = attribute_text(record.attributes, "service.name");
   if (!service.empty()) item.add_text("service", service);
-  item.add_text("ddtags", joined_tags(resource, item.own_tags));
+  const bool has_both = !resource.tags.empty() && !item.own_tags.empty();
+  item.add_text("ddtags", resource.tags + (has_both ? "," : "") + item.own_tags);
   item.add_text("ddsource", "otlp_log_ingestion");
-  return item.json();
+  return item.json(shared);
 }
 
 }  // namespace
@@ -191,10 +216,17 @@ Payloads log_payloads(std::string_view encoded, const std::string& host, OutputB
     payload.body += (payload.items++ == 0 ? "[" : ",") + json;
   };
   for (const auto& resource : logs.read().resources) {
+    const otlp::Attributes& attributes = resource.read().resource.read().attributes;
+    const LogResource of_resource(attributes);
     for (const auto& scope : resource.read().scopes) {
+      otlp::Attributes of_scope = scope.read().scope.read().attributes;
+      // Sharing the attributes of a scope costs as much as reading the resource again.
+      std::optional<SharedTags> joined;
+      if (of_scope.size() * scope.read().items.size() > attributes.size())
+        joined = shared_members(attributes, std::exchange(of_scope, {}));
       for (const auto& record : scope.read().items) {
-        const std::string json = item_json(resource.read().resource.read().attributes,
-                                           scope.read().scope.read(), record.read(), host, budget);
+        const std::string json = item_json(of_resource, joined ? *joined : of_resource.members,
+                                           of_scope, record.read(), host, budget);
         if (!budget.take(json.size())) return {};
         add(json);
       }

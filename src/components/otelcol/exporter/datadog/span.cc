@@ -106,12 +106,12 @@ void add_status_tags(const otlp::Status& status, DatadogSpan& made) {
 }
 
 // Existing tags are kept.
-void add_attribute_tags(const otlp::Attributes& attributes, bool with_numbers, DatadogSpan& made) {
+void add_attribute_tags(const otlp::Attributes& attributes, DatadogSpan& made) {
   for (const otlp::KeyValue& pair : attributes) {
     std::string name = meta_name(pair.key);
     if (name.empty()) continue;
     const bool is_number = pair.value.is(AnyKind::integer) || pair.value.is(AnyKind::real);
-    if (with_numbers && is_number) {
+    if (is_number) {
       if (name == "sampling.priority") name = "_sampling_priority_v1";
       made.metrics.emplace(name, pair.value.is(AnyKind::real)
                                      ? pair.value.as_real()
@@ -127,11 +127,41 @@ void hide_literals(DatadogSpan& made) {
   if (made.type != "sql" && made.type != "cassandra") return;
   const std::string clean = without_literals(made.resource);
   for (const char* name : {"db.statement", "db.query.text"}) {
-    const auto found = made.meta.find(name);
-    if (found != made.meta.end()) found->second = without_literals(found->second);
+    if (const std::string text = made.tag(name); !text.empty())
+      made.meta[name] = without_literals(text);
   }
   made.resource = clean;
-  made.meta.emplace("sql.query", clean);
+  if (made.of_resource->find("sql.query") == nullptr) made.meta.emplace("sql.query", clean);
+}
+
+otlp::Attributes with_short_names(const otlp::Attributes& resource, Scratch& scratch) {
+  otlp::Attributes shortened;
+  for (otlp::KeyValue pair : resource) {
+    if (meta_name(pair.key).empty()) {
+      const std::string text = pair.value.to_text();
+      const std::string kept = pair.key == "service.name"
+                                   ? normalized_tag(text, service_length_max)
+                                   : std::string(cut_at_character(text, resource_length_max));
+      pair.value = otlp::AnyValue::text(scratch.keep(std::string_view(kept)));
+    }
+    shortened.push_back(scratch, pair);
+  }
+  return shortened;
+}
+
+SharedTags::Values tag_values(const otlp::Attributes& resource) {
+  SharedTags::Values values;
+  for (const otlp::KeyValue& pair : resource)
+    if (std::string name = meta_name(pair.key); !name.empty())
+      values.emplace(std::move(name), &pair.value);
+  return values;
+}
+
+void encode_tag(std::string_view name, std::string_view value, std::string& out) {
+  ProtobufWriter entry;
+  entry.text(1, name);
+  entry.text(2, valid_utf8(value));
+  protobuf::append_bytes_field(out, 10, entry.bytes());
 }
 
 }  // namespace
@@ -157,25 +187,16 @@ std::string normalized_tag(std::string_view text, size_t length_max) {
   return tag;
 }
 
-otlp::Attributes with_short_names(const otlp::Attributes& resource, Scratch& scratch) {
-  otlp::Attributes shortened;
-  for (otlp::KeyValue pair : resource) {
-    if (meta_name(pair.key).empty()) {
-      const std::string text = pair.value.to_text();
-      const std::string kept = pair.key == "service.name"
-                                   ? normalized_tag(text, service_length_max)
-                                   : std::string(cut_at_character(text, resource_length_max));
-      pair.value = otlp::AnyValue::text(scratch.keep(std::string_view(kept)));
-    }
-    shortened.push_back(scratch, pair);
-  }
-  return shortened;
+SpanResource::SpanResource(const otlp::Attributes& resource, Scratch& scratch)
+    : attributes(with_short_names(resource, scratch)), tags(tag_values(attributes), encode_tag) {
+  for (const otlp::KeyValue& pair : attributes) by_key.emplace(pair.key, &pair.value);
 }
 
-DatadogSpan datadog_span(const otlp::Span& span, const otlp::Attributes& resource,
+DatadogSpan datadog_span(const otlp::Span& span, const SpanResource& resource,
                          const otlp::Scope& scope, const TraceArguments& arguments) {
   const SpanLookup lookup(span, resource);
   DatadogSpan made;
+  made.of_resource = &resource.tags;
   made.service = normalized_tag(lookup.get({"service.name"}), service_length_max);
   if (made.service.empty()) made.service = "otlpresourcenoservicename";
   made.name = operation_name(lookup, scope, arguments);
@@ -198,7 +219,7 @@ DatadogSpan datadog_span(const otlp::Span& span, const otlp::Attributes& resourc
   if (const auto number = parse_integer(code)) {
     made.metrics["http.status_code"] = static_cast<double>(*number);
   }
-  add_attribute_tags(span.attributes, true, made);
+  add_attribute_tags(span.attributes, made);
   made.meta["otel.trace_id"] = to_hex(span.trace_id);
   const auto add_tag = [&](std::string_view name, std::initializer_list<std::string_view> names) {
     if (std::string value = lookup.get(names); !value.empty()) {
@@ -214,7 +235,6 @@ DatadogSpan datadog_span(const otlp::Span& span, const otlp::Attributes& resourc
   if (!scope.name.empty()) made.meta["otel.library.name"] = scope.name;
   if (!scope.version.empty()) made.meta["otel.library.version"] = scope.version;
   add_status_tags(status, made);
-  add_attribute_tags(resource, false, made);
   hide_literals(made);
   return made;
 }
@@ -230,23 +250,21 @@ std::string DatadogSpan::message() const {
   out.number(7, start);
   out.number(8, duration);
   out.number(9, is_error ? 1 : 0);
-  for (const auto& [tag, value] : meta) {
-    ProtobufWriter entry;
-    entry.text(1, tag);
-    entry.text(2, valid_utf8(value));
-    out.message(10, entry);
-  }
+  std::string bytes = out.bytes();
+  of_resource->write(meta, encode_tag, bytes);
+  ProtobufWriter rest;
   const auto add_number = [&](std::string_view tag, double value) {
     ProtobufWriter entry;
     entry.text(1, tag);
     entry.real(2, value);
-    out.message(11, entry);
+    rest.message(11, entry);
   };
   for (const auto& [tag, value] : metrics) add_number(tag, value);
   if (is_top_level) add_number("_top_level", 1);
   if (is_measured) add_number("_dd.measured", 1);
-  out.text(12, type);
-  return out.bytes();
+  rest.text(12, type);
+  bytes += rest.bytes();
+  return bytes;
 }
 
 }  // namespace alloy::otelcol::exporter_datadog

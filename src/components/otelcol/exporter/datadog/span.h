@@ -7,6 +7,7 @@
 #include <string>
 
 #include "components/otelcol/exporter/datadog/arguments.h"
+#include "components/otelcol/exporter/datadog/shared_tags.h"
 #include "signals/otlp/messages.h"
 
 namespace alloy::otelcol::exporter_datadog {
@@ -25,29 +26,38 @@ struct DatadogSpan {
   bool is_error = false;
   bool is_top_level = false;  // An entry into its service.
   bool is_measured = false;
-  std::map<std::string, std::string, std::less<>> meta;
+  SharedTags::Own meta;
+  const SharedTags* of_resource = nullptr;  // These count where `meta` lacks their names.
   std::map<std::string, double, std::less<>> metrics;
 
   std::string tag(std::string_view key) const {
     const auto found = meta.find(key);
-    return found == meta.end() ? std::string() : found->second;
+    if (found != meta.end()) return found->second;
+    const otlp::AnyValue* const shared = of_resource->find(key);
+    return shared == nullptr ? std::string() : shared->to_text();
   }
   size_t bytes() const {
     size_t sum = sizeof *this + service.size() + name.size() + resource.size() + type.size();
     for (const auto& [key, value] : meta) sum += 2 * sizeof key + key.size() + value.size();
     for (const auto& [key, value] : metrics) sum += 2 * sizeof key + key.size();
-    return sum;
+    return sum + of_resource->bytes();
   }
   // datadog.trace.Span
   std::string message() const;
 };
 
-// Returns the resource for datadog_span(). The names that each span takes from it are cut once, so
-// that no span has to read more of them than it keeps.
-otlp::Attributes with_short_names(const otlp::Attributes& resource, Scratch& scratch);
+// What spans take from their resource. It is prepared once, so that no span has to read all of it.
+// The resource and the scratch space own the values.
+struct SpanResource {
+  SpanResource(const otlp::Attributes& resource, Scratch& scratch);
+
+  const otlp::Attributes attributes;  // The names that each span takes from them are cut.
+  std::map<std::string_view, const otlp::AnyValue*> by_key;
+  const SharedTags tags;
+};
 
 // Spans are only marked as entry points if their kind requires it.
-DatadogSpan datadog_span(const otlp::Span& span, const otlp::Attributes& resource,
+DatadogSpan datadog_span(const otlp::Span& span, const SpanResource& resource,
                          const otlp::Scope& scope, const TraceArguments& arguments);
 
 // In the form that Datadog gives to names of services and values of tags.

@@ -48,12 +48,15 @@ std::string operation_by_kind(const SpanLookup& lookup, const otlp::Scope& scope
 }  // namespace
 
 std::string SpanLookup::get(std::initializer_list<std::string_view> names) const {
-  for (const otlp::Attributes* attributes : {&span_.attributes, &resource_}) {
-    for (const std::string_view name : names) {
-      const otlp::AnyValue* value = attributes->find(name);
-      if (value == nullptr) continue;
-      if (std::string text = value->to_text(); !text.empty()) return text;
-    }
+  for (const std::string_view name : names) {
+    const otlp::AnyValue* value = span_.attributes.find(name);
+    if (value == nullptr) continue;
+    if (std::string text = value->to_text(); !text.empty()) return text;
+  }
+  for (const std::string_view name : names) {
+    const auto found = resource_.by_key.find(name);
+    if (found == resource_.by_key.end()) continue;
+    if (std::string text = found->second->to_text(); !text.empty()) return text;
   }
   return {};
 }

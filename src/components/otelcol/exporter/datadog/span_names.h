@@ -8,12 +8,14 @@
 
 namespace alloy::otelcol::exporter_datadog {
 
+struct SpanResource;
+
 inline constexpr size_t resource_length_max = 5000;
 
 // Looks at the span first, then at what it belongs to.
 class SpanLookup {
  public:
-  SpanLookup(const otlp::Span& span, const otlp::Attributes& resource)
+  SpanLookup(const otlp::Span& span, const SpanResource& resource)
       : span_(span), resource_(resource) {}
 
   // The first of these names that has a value.
@@ -22,7 +24,7 @@ class SpanLookup {
 
  private:
   const otlp::Span& span_;
-  const otlp::Attributes& resource_;
+  const SpanResource& resource_;
 };
 
 std::string_view kind_name(uint32_t kind);  // "server"

@@ -121,13 +121,13 @@ std::vector<TraceWriter::Chunk> TraceWriter::write_chunks(Trace& trace) {
 
 void TraceWriter::add(const otlp::ResourceItems<otlp::Span>& resource_spans) {
   names_.reset();
-  const otlp::Attributes resource =
-      with_short_names(resource_spans.resource.read().attributes, names_);
+  const SpanResource shared(resource_spans.resource.read().attributes, names_);
+  const otlp::Attributes& resource = shared.attributes;
   std::map<uint64_t, Trace> traces;
   for (const auto& scope_spans : resource_spans.scopes) {
     for (const auto& span : scope_spans.read().items) {
       DatadogSpan made =
-          datadog_span(span.read(), resource, scope_spans.read().scope.read(), arguments_);
+          datadog_span(span.read(), shared, scope_spans.read().scope.read(), arguments_);
       if (!budget_.take(made.bytes())) return;
       traces[made.trace_id].push_back(std::move(made));
     }
