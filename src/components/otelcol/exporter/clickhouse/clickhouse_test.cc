@@ -1,3 +1,5 @@
+#include "base/memory/memory_ceiling.h"
+#include "base/system/is_sanitized.h"
 #include "components/otelcol/exporter/clickhouse/rows.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
 #include "components/otelcol/shared/testing/test_vendor.h"
@@ -82,6 +84,20 @@ TEST_CASE("a table that has its rows doesn't get them again, and a missing one i
   }
   CHECK(order == "Cgauge Igauge Csum Isum Csum Isum Csummary Isummary ");
   CHECK(server.taken()[1].body.contains(R"("Value":"-inf")"));
+}
+
+TEST_CASE("no row is written of a metric whose description makes its points too large" *
+          doctest::skip(is_sanitized)) {
+  std::string points = "{}";
+  for (int i = 1; i < 1000; ++i) points += ",{}";
+  const auto encoded = wire::otlp_from_json(
+      otlp::Signal::metrics,
+      metrics_json(fmt::format(R"({{"description":"{}","gauge":{{"dataPoints":[{}]}}}})",
+                               std::string(100'000, 'd'), points)));
+  REQUIRE(encoded);
+  OutputBudget budget(64 << 20);
+  CHECK(under_ceiling(4 << 20, [&] { rows_of(otlp::Signal::metrics, *encoded, budget); }));
+  CHECK(budget.is_exceeded());
 }
 
 TEST_CASE("a packet of ClickHouse is read once it is whole") {

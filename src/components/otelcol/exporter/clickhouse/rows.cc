@@ -54,24 +54,33 @@ class Row : public DocumentWriter {
 // The functions that add rows return false when the budget is exceeded.
 class TableRows {
  public:
-  explicit TableRows(OutputBudget& budget) : lines_(table_count, OutputText(budget)) {}
+  explicit TableRows(OutputBudget& budget) : budget_(budget) {}
 
+  // The next `count` rows begin with these columns. They are charged at once, so that a piece which
+  // they make too large isn't written first.
+  bool share(Row columns, size_t count) {
+    shared_ = std::move(columns).finish();
+    shared_.back() = ',';
+    return budget_.take(shared_.size() * count);
+  }
   bool add(Row row, Table table) {
-    const auto index = static_cast<size_t>(table);
-    ++rows_[index].items;
-    return lines_[index].add(std::move(row).finish()) && lines_[index].add("\n");
+    const std::string own = std::move(row).finish();
+    if (!budget_.take(own.size())) return false;
+    auto& rows = rows_[static_cast<size_t>(table)];
+    ++rows.items;
+    rows.encoded.append(shared_).append(own, 1) += '\n';
+    return true;
   }
-  Rows take() {
-    for (size_t i = 0; i < table_count; ++i) rows_[i].encoded = lines_[i].take();
-    return std::move(rows_);
-  }
+  Rows take() { return std::move(rows_); }
 
  private:
-  std::vector<OutputText> lines_;
+  OutputBudget& budget_;
+  std::string shared_;
   Rows rows_;
 };
 
-bool add_rows(Row row, const otlp::LogRecord& record, TableRows& rows) {
+bool add_row(const otlp::LogRecord& record, TableRows& rows) {
+  Row row;
   row.time("Timestamp",
            record.time_unix_nano == 0 ? record.observed_time_unix_nano : record.time_unix_nano);
   row.id("TraceId", record.trace_id);
@@ -85,7 +94,8 @@ bool add_rows(Row row, const otlp::LogRecord& record, TableRows& rows) {
   return rows.add(std::move(row), Table::logs);
 }
 
-bool add_rows(Row row, const otlp::Span& span, TableRows& rows) {
+bool add_row(const otlp::Span& span, TableRows& rows) {
+  Row row;
   const uint64_t start = span.start_time_unix_nano;
   row.time("Timestamp", start);
   row.number("Duration", std::max(span.end_time_unix_nano, start) - start);
@@ -171,16 +181,17 @@ bool add_rows(Row of_metric, const otlp::Metric& metric, TableRows& rows) {
                             static_cast<uint64_t>(otlp::temporality_of(metric)));
   bool fits = true;
   otlp::visit_data(metric, [&](const auto& data) {
+    fits = rows.share(std::move(of_metric), data.read().points.size());
     for (const auto& lazy : data.read().points) {
+      if (!fits) return;
       const auto& point = lazy.read();
-      Row row = of_metric;
+      Row row;
       row.texts("Attributes", point.attributes);
       row.time("StartTimeUnix", point.start_time_unix_nano);
       row.time("TimeUnix", point.time_unix_nano);
       row.number("Flags", point.flags);
       const Table table = write_point(metric, point, row);
       fits = rows.add(std::move(row), table);
-      if (!fits) return;
     }
   });
   return fits;
@@ -218,8 +229,14 @@ Rows rows_of_items(std::string_view encoded, OutputBudget& budget) {
         shared.optional_text("ScopeSchemaUrl", items.read().schema_url);
         shared.optional_number("ScopeDroppedAttrCount", scope.dropped_attributes_count);
       }
-      for (const auto& item : items.read().items)
-        if (has_rows(item) && !add_rows(shared, item.read(), rows)) return {};
+      if constexpr (std::is_same_v<Item, otlp::Metric>) {
+        for (const auto& item : items.read().items)
+          if (has_rows(item) && !add_rows(shared, item.read(), rows)) return {};
+      } else {
+        if (!rows.share(std::move(shared), items.read().items.size())) return {};
+        for (const auto& item : items.read().items)
+          if (!add_row(item.read(), rows)) return {};
+      }
     }
   }
   return rows.take();
