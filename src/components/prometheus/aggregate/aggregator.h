@@ -358,6 +358,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);
   uint64_t contested_uid_ GUARDED_BY(mutex_) = 0;  // The series that this text names.
+  size_t state_bytes_ GUARDED_BY(mutex_) = 0;      // The size of the last one, with its histograms.
   size_t inputs_max_ GUARDED_BY(mutex_) = 0;
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
   int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.

@@ -253,8 +253,9 @@ std::string Aggregator::state() {
 std::string Aggregator::write_state() {
   // Growing the text would need its memory twice. Pages that stay untouched cost nothing.
   std::string state;
-  state.reserve(closing_bytes());
+  state.reserve(std::max(closing_bytes(), 2 * state_bytes_));
   table_.write([](uint64_t) { return true; }, now_ms_, state);
+  state_bytes_ = state.size();
   return state;
 }
 
@@ -349,23 +350,22 @@ Result<> Aggregator::send(Results& results) {
     });
   }
   Result<> outcome;
-  for (Results::Batch& part : results.batches()) {
+  results.for_each_batch([&](const Results::Batch& part) {
     const MetricBatch batch{.samples = part.samples, .histograms = part.histograms};
-    if (batch.empty()) continue;
     MutexLock lock(mutex_);
     if (rules_new_until_ms_ == until_first_results)
       rules_new_until_ms_ = now_ms_ + table_.timing().lifetime_ms(table_.timing().interval_ms);
     const bool has_new_rules = now_ms_ <= rules_new_until_ms_;
     lock.unlock();
     const BatchTargetScope scope(
-        nullptr, &part.types,
+        nullptr, part.types,
         {.starts = part.starts, .is_aggregated = true, .has_new_rules = has_new_rules});
     live_.show(batch);
     if (auto sent = pass_on(batch); !sent) {
       unsent_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));
       outcome = std::move(sent);
     }
-  }
+  });
   return outcome;
 }
 

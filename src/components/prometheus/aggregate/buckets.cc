@@ -146,6 +146,7 @@ std::optional<Side> read_side(const std::vector<BucketSpan>& spans,
 
 void write_side(const Side& side, bool is_float, std::vector<BucketSpan>& spans,
                 std::vector<int64_t>& deltas, std::vector<double>& counts) {
+  is_float ? counts.reserve(side.size()) : deltas.reserve(side.size());
   Bucket last{.index = -1};
   for (const Bucket& bucket : side) {
     const int32_t gap = bucket.index - last.index - 1;
@@ -263,9 +264,9 @@ Buckets Buckets::take(double share) {
   part.zero_count = take_from(zero_count);
   for (const auto side : {&Buckets::positive, &Buckets::negative}) {
     for (Bucket& bucket : this->*side)
-      (part.*side).push_back({bucket.index, take_from(bucket.count)});
+      if (const double taken = take_from(bucket.count); taken != 0)
+        (part.*side).push_back({bucket.index, taken});
     join_equal(this->*side);
-    join_equal(part.*side);
   }
   if (count > 0) part.sum = sum * (part.count / count);
   sum -= part.sum;

@@ -135,12 +135,13 @@ struct Remainder {
 
 uint64_t family_of(const Group& group) { return group.is_part ? group.head.owner_key : group.hash; }
 
-std::unordered_map<uint64_t, Remainder> find_remainders(std::span<const Group> groups,
+std::unordered_map<uint64_t, Remainder> find_remainders(std::span<Group> groups,
                                                         std::span<const InputSummary> summaries) {
   std::unordered_map<uint64_t, Remainder> remainders;
   for (size_t i = 1; i < groups.size(); ++i) {
-    if (groups[i].result && groups[i].is_total() && summaries[i].is_waiting())
-      remainders[family_of(groups[i])].add(groups[i].progress, summaries[i]);
+    if (!groups[i].result || !groups[i].is_total() || !summaries[i].is_waiting()) continue;
+    groups[i].progress.cut_after(summaries[i].complete_ms);
+    remainders[family_of(groups[i])].add(groups[i].progress, summaries[i]);
   }
   return remainders;
 }
@@ -295,7 +296,8 @@ class Closer {
     }
     const auto next =
         std::ranges::lower_bound(progress.windows, closing.from_ms, {}, &Window::end_ms);
-    closing.is_ready = next != progress.windows.end() && next->end_ms <= closing.until_ms;
+    closing.is_ready =
+        next != progress.windows.end() && next->end_from(closing.from_ms) <= closing.until_ms;
   }
 
   void close_gauge(const Group& group, const InputSummary& inputs, Closing& closing) const {

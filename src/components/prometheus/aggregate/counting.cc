@@ -435,8 +435,11 @@ void Table::add_last_value(InputNumber number, int64_t from_ms, int64_t until_ms
   until_ms = std::min(until_ms, last.time_ms + timing_.lifetime_ms(last.step_ms) + 1);
   from_ms = std::max(
       {from_ms, last.time_ms, progress.next_ms(), until_ms - timing_.reach_ms(last.step_ms) - 1});
-  for (int64_t end_ms = timing_.end_from(from_ms); end_ms < until_ms; end_ms += timing_.interval_ms)
-    add_value(number, progress.window_at(end_ms).values);
+  for (int64_t end_ms = timing_.end_from(from_ms); end_ms < until_ms;) {
+    Window& window = progress.window_from(end_ms, until_ms - 1, timing_.interval_ms);
+    add_value(number, window.values);
+    end_ms = window.end_ms + timing_.interval_ms;
+  }
 }
 
 void Table::add_value(InputNumber number, InputValues& values) {

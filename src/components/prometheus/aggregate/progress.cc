@@ -15,10 +15,6 @@ constexpr int64_t late_max_ms = 15 * 60'000;
 // Parts of whole numbers are multiples of the inverse of this, which doubles add without rounding.
 constexpr double parts_per_count = 1024;
 
-double share_of(int64_t part_ms, int64_t whole_ms) {
-  return part_ms >= whole_ms ? 1 : static_cast<double>(part_ms) / static_cast<double>(whole_ms);
-}
-
 bool add_buckets(std::unique_ptr<Buckets>& sum, const Buckets& other) {
   if (sum) return sum->add(other);
   sum = std::make_unique<Buckets>(other);
@@ -30,15 +26,41 @@ bool continues(const Progress& later, const Progress& earlier) {
          later.sent_ms >= earlier.sent_ms && later.sent.size() >= earlier.sent.size();
 }
 
-// Each interval between two samples gets a copy of the buckets. A usual histogram has at most 160.
-bool is_too_large_to_copy(const Amount& amount, const auto& span, const Timing& timing) {
-  constexpr int64_t usual_buckets_max = 512;
-  constexpr int64_t copied_buckets_max = 16'384;
-  if (!amount.histogram) return false;
-  const int64_t buckets =
-      std::ssize(amount.histogram->positive) + std::ssize(amount.histogram->negative);
-  return buckets > usual_buckets_max &&
-         (span.to_ms - span.from_ms) / timing.interval_ms > copied_buckets_max / buckets;
+// Makes sure that so many more intervals fit. Otherwise the oldest give their increase to the next.
+void make_room(Progress& progress, int64_t intervals) {
+  if ((progress.intervals_bound += intervals) <= windows_max) return;
+  std::vector<Window>& windows = progress.windows;
+  int64_t present = 0;
+  for (const Window& window : windows) present += window.intervals;
+  if (present + intervals > windows_max) {
+    int64_t surplus = present - (windows_max / 2 - 1);
+    present -= surplus;
+    auto last = windows.begin();
+    for (; last->intervals < surplus; ++last) surplus -= last->intervals;
+    const Amount oldest = progress.take_until(last->first_ms() + (surplus - 1) * last->interval_ms);
+    progress.cut_after(windows.front().first_ms());
+    windows.front().increase.add(oldest);
+    progress.skip_until(windows.front().end_ms);
+  }
+  progress.intervals_bound = present + intervals;
+}
+
+// A window that doesn't fit our intervals is taken over one interval at a time.
+void join_window(Progress& ours, const Window& theirs, const Timing& timing) {
+  Amount rest = theirs.increase.copy();
+  for (int64_t left = theirs.intervals; left > 0;) {
+    const int64_t their_ms = theirs.end_ms - (left - 1) * theirs.interval_ms;
+    if (their_ms < ours.sent_ms) {
+      rest.take(share_of(1, left--));
+      continue;
+    }
+    const int64_t end_ms = timing.end_from(std::max(their_ms, ours.sent_ms + 1));
+    const bool fits = end_ms == their_ms && theirs.interval_ms == timing.interval_ms;
+    Window& window = ours.window_from(end_ms, fits ? theirs.end_ms : end_ms, timing.interval_ms);
+    window.increase.add(rest.take(share_of(window.intervals, left)));
+    if (end_ms == their_ms) window.values.add(theirs.values);
+    left -= window.intervals;
+  }
 }
 
 }  // namespace
@@ -58,6 +80,13 @@ Amount Amount::take(double share) {
   return part;
 }
 
+Amount Amount::since(const Amount& before) const {
+  Amount rise = copy();
+  rise.value -= before.value;
+  if (histogram && before.histogram) *rise.histogram = histogram->since(*before.histogram);
+  return rise;
+}
+
 void InputValues::add(double value) {
   min = count == 0 ? value : std::min(min, value);
   max = count == 0 ? value : std::max(max, value);
@@ -74,6 +103,10 @@ void InputValues::add(const InputValues& other) {
   sum += other.sum;
   count += other.count;
   if (other.histogram) add_histogram(*other.histogram);
+}
+
+InputValues InputValues::copy() const {
+  return {count, sum, min, max, all, histogram ? std::make_unique<Buckets>(*histogram) : nullptr};
 }
 
 Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
@@ -101,13 +134,16 @@ Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
   if (const int64_t reach_ms = timing.reach_ms(span.step_ms); span.to_ms - from_ms > reach_ms)
     skip_until(std::clamp(span.arrived_ms, span.to_ms - future_max_ms, span.to_ms) - reach_ms);
   // An absurd increase spoils only one interval.
-  if (increase.value > exact_count_max || is_too_large_to_copy(increase, span, timing))
-    from_ms = span.to_ms - 1;
+  if (increase.value > exact_count_max) from_ms = span.to_ms - 1;
   while (from_ms < span.to_ms) {
-    const int64_t end_ms = timing.end_from(std::max(from_ms + 1, first_point_ms));
-    const Amount part = increase.take(share_of(end_ms - from_ms, span.to_ms - from_ms));
-    if (!window_at(end_ms).increase.add(part)) counted = Counted::invalid;
-    from_ms = end_ms;
+    const int64_t first_ms = timing.end_from(std::max(from_ms + 1, first_point_ms));
+    // Only the intervals that lie wholly within the span have equal shares.
+    const bool is_whole = first_ms - from_ms == timing.interval_ms;
+    Window& window = window_from(first_ms, is_whole ? std::max(first_ms, span.to_ms) : first_ms,
+                                 timing.interval_ms);
+    const Amount part = increase.take(share_of(window.end_ms - from_ms, span.to_ms - from_ms));
+    if (!window.increase.add(part)) counted = Counted::invalid;
+    from_ms = window.end_ms;
   }
   return counted;
 }
@@ -125,21 +161,35 @@ void Progress::trace_own(Amount before, Amount increase, Amount after, Span span
   if (!own_points.empty() && own_points.back().is_provisional) own_points.pop_back();
   if (is_first || is_reset) own_points.push_back({from_ms, before.copy()});
   if (is_reset) before = {};
-  const int64_t reach_ms =
-      is_too_large_to_copy(after, span, timing) ? 0 : timing.reach_ms(span.step_ms);
-  const int64_t oldest_ms = std::max(from_ms, span.to_ms - reach_ms);
-  for (int64_t end_ms = timing.end_from(oldest_ms + 1); end_ms < span.to_ms;
-       end_ms += timing.interval_ms) {
+  const int64_t oldest_ms = std::max(from_ms, span.to_ms - timing.reach_ms(span.step_ms));
+  const int64_t first_ms = timing.end_from(oldest_ms + 1);
+  for (const int64_t end_ms : {first_ms, timing.end_until(span.to_ms - 1)}) {
+    if (first_ms >= span.to_ms || end_ms <= from_ms) break;
     before.add(increase.take(share_of(end_ms - from_ms, span.to_ms - from_ms)));
     before.value = std::min(before.value, after.value);
-    own_points.push_back({end_ms, before.copy()});
+    own_points.push_back(
+        {end_ms, before.copy(), false, end_ms == first_ms ? Gap::empty : Gap::filled});
     from_ms = end_ms;
   }
   own_points.push_back(
       {span.to_ms, std::move(after), !is_reset && span.to_ms % timing.interval_ms != 0});
 }
 
+void Progress::pin_own_point(int64_t end_ms) {
+  const auto next = std::ranges::lower_bound(own_points, end_ms, {}, &OwnPoint::time_ms);
+  if (next == own_points.begin() || next == own_points.end() || next->time_ms == end_ms ||
+      next->gap == Gap::empty)
+    return;
+  const OwnPoint& last = next[-1];
+  Amount amount = last.amount.copy();
+  amount.add(next->amount.since(last.amount)
+                 .take(share_of(end_ms - last.time_ms, next->time_ms - last.time_ms)));
+  amount.value = std::min(amount.value, next->amount.value);
+  own_points.insert(next, {end_ms, std::move(amount), false, Gap::filled});
+}
+
 void Progress::refit(int64_t former_ms, int64_t until_ms, const Timing& timing) {
+  separate_until(INT64_MAX);
   skip_until(former_until_ms);
   former_interval_ms = former_ms;
   former_until_ms = std::max(until_ms, newest_ms);
@@ -151,19 +201,44 @@ void Progress::refit(int64_t former_ms, int64_t until_ms, const Timing& timing) 
   }
 }
 
-Window& Progress::window_at(int64_t end_ms) {
-  auto place = std::ranges::lower_bound(windows, end_ms, {}, &Window::end_ms);
-  if (place != windows.end() && place->end_ms == end_ms) return *place;
-  if (std::ssize(windows) >= windows_max) {
-    const Amount oldest = take_until(windows[windows_max / 2].end_ms);
-    windows.front().increase.add(oldest);
-    skip_until(windows.front().end_ms);
-    place = std::ranges::lower_bound(windows, end_ms, {}, &Window::end_ms);
+Window& Progress::window_from(int64_t first_ms, int64_t last_ms, int64_t interval_ms) {
+  const auto find = [&] {
+    return std::ranges::lower_bound(windows, first_ms, {}, &Window::end_ms);
+  };
+  auto place = find();
+  if (place != windows.end() && place->intervals > 1 && place->first_ms() <= first_ms) {
+    cut_after(first_ms - 1);
+    if (find()->end_ms > last_ms) cut_after(last_ms);
+    place = find();
   }
-  return *windows.insert(place, {.end_ms = end_ms});
+  if (place != windows.end() && place->first_ms() == first_ms) return *place;
+  if (place != windows.end()) last_ms = std::min(last_ms, place->first_ms() - 1);
+  const int64_t intervals = std::min((last_ms - first_ms) / interval_ms + 1, windows_max / 2);
+  make_room(*this, intervals);
+  return *windows.insert(find(),
+                         {first_ms + (intervals - 1) * interval_ms, intervals, interval_ms});
+}
+
+void Progress::cut_after(int64_t time_ms) {
+  const auto later = std::ranges::upper_bound(windows, time_ms, {}, &Window::end_ms);
+  if (later == windows.end() || later->first_ms() > time_ms) return;
+  const int64_t intervals = (time_ms - later->first_ms()) / later->interval_ms + 1;
+  Window earlier{.end_ms = later->first_ms() + (intervals - 1) * later->interval_ms,
+                 .intervals = intervals,
+                 .interval_ms = later->interval_ms,
+                 .increase = later->increase.take(share_of(intervals, later->intervals)),
+                 .values = later->values.copy()};
+  later->intervals -= intervals;
+  windows.insert(later, std::move(earlier));
+}
+
+void Progress::separate_until(int64_t time_ms) {
+  for (size_t i = 0; i < windows.size() && windows[i].first_ms() <= time_ms; ++i)
+    if (windows[i].intervals > 1) cut_after(windows[i].first_ms());
 }
 
 Amount Progress::take_until(int64_t time_ms) {
+  cut_after(time_ms);
   Amount sum;
   auto window = windows.begin();
   for (; window != windows.end() && window->end_ms <= time_ms; ++window) sum.add(window->increase);
@@ -203,12 +278,7 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
   ours.newest_ms = std::max(ours.newest_ms, theirs.newest_ms);
   ours.late.add(theirs.late);
   ours.late_until_ms = std::max(ours.late_until_ms, theirs.late_until_ms);
-  for (const Window& window : theirs.windows) {
-    if (window.end_ms < ours.sent_ms) continue;
-    const int64_t end_ms = timing.end_from(std::max(window.end_ms, ours.sent_ms + 1));
-    ours.window_at(end_ms).increase.add(window.increase);
-    if (end_ms == window.end_ms) ours.window_at(end_ms).values.add(window.values);
-  }
+  for (const Window& window : theirs.windows) join_window(ours, window, timing);
 }
 
 }  // namespace alloy::prometheus::aggregate

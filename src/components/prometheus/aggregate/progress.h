@@ -56,6 +56,10 @@ struct Timing {
   }
 };
 
+inline double share_of(int64_t part, int64_t whole) {
+  return part >= whole ? 1 : static_cast<double>(part) / static_cast<double>(whole);
+}
+
 // An increase of a counter or of a native histogram.
 struct Amount {
   double value = 0;
@@ -69,6 +73,8 @@ struct Amount {
   bool add(const Amount& other);
   // Splits off a share between 0 and 1. The parts of a whole number add up to exactly that number.
   Amount take(double share);
+  // Returns what a counter that hasn't been reset has gained since it had the other value.
+  Amount since(const Amount& before) const;
   double size() const { return value + (histogram ? histogram->count : 0); }
   bool is_zero() const { return value == 0 && (!histogram || histogram->count == 0); }
 };
@@ -85,20 +91,35 @@ struct InputValues {
   void add(double value);
   void add_histogram(const Buckets& other);
   void add(const InputValues& other);
+  InputValues copy() const;
 };
 
-// An interval that is still open.
+// An interval that is still open, or a row of them that are alike. So the silence of a source takes
+// the same memory however long it was.
 struct Window {
-  int64_t end_ms = 0;
-  Amount increase = {};
-  InputValues values = {};
+  int64_t first_ms() const { return end_ms - (intervals - 1) * interval_ms; }
+  // Returns the first end of its intervals from this time on, which must not be after `end_ms`.
+  int64_t end_from(int64_t time_ms) const {
+    return time_ms <= first_ms() ? first_ms() : time_ms + (end_ms - time_ms) % interval_ms;
+  }
+
+  int64_t end_ms = 0;  // The end of the last interval.
+  int64_t intervals = 1;
+  int64_t interval_ms = 1;  // It only matters if there are several.
+  Amount increase = {};     // The intervals have equal shares of it.
+  InputValues values = {};  // They all have these.
 };
+
+// Says whether the ends of the intervals between a point and the one before it get points too.
+// Those lie on the line between the two.
+enum class Gap : uint8_t { empty, filled };
 
 // A value of the one counter of a result that has its labels.
 struct OwnPoint {
   int64_t time_ms = 0;
   Amount amount;
   bool is_provisional = false;  // It is the newest sample, and only needed if no other follows.
+  Gap gap = Gap::empty;
 };
 
 enum class Counted : uint8_t { yes, late, invalid, duplicate };
@@ -119,7 +140,15 @@ struct Progress {
   // Notes the values of the result's own counter at the ends of the span's intervals, and on both
   // sides of a reset. They never leave the range of the two samples, so raw ones fit in anywhere.
   void trace_own(Amount before, Amount increase, Amount after, Span span, const Timing& timing);
-  Window& window_at(int64_t end_ms);
+  // Adds the own point at this end of an interval, if it lies in a gap that is filled.
+  void pin_own_point(int64_t end_ms);
+  // Returns the window whose first interval ends at `first_ms`. It may end before `last_ms`.
+  Window& window_from(int64_t first_ms, int64_t last_ms, int64_t interval_ms);
+  Window& window_at(int64_t end_ms) { return window_from(end_ms, end_ms, 1); }
+  // Divides the window that has intervals both until this time and after it.
+  void cut_after(int64_t time_ms);
+  // Gives each interval until this time a window of its own.
+  void separate_until(int64_t time_ms);
   // Removes the windows until this time, and returns the sum of their increases.
   Amount take_until(int64_t time_ms);
   // Returns the part of `late` that belongs into a point at this time.
@@ -165,8 +194,10 @@ struct Progress {
   // `late_until_ms`, because all at once they would be a spike.
   Amount late;
   int64_t late_until_ms = 0;
-  std::vector<Window> windows;       // They are sorted by time.
-  std::vector<OwnPoint> own_points;  // So are these. They aren't stored: the next one makes up.
+  std::vector<Window> windows;  // They are sorted by time, and don't overlap.
+  int64_t intervals_bound = 0;  // They have at most so many intervals. It spares counting them.
+  // These are sorted too. They aren't stored: the next one makes up.
+  std::vector<OwnPoint> own_points;
 };
 
 // The total goes on from the side that has sent it last. If the two have different histories, the

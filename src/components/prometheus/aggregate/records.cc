@@ -46,6 +46,9 @@ enum RecordField : uint8_t {
   results_field,
   type_due_field,
   parting_field,  // It holds the fields of a whole record.
+  // It gives the lengths of the windows with several intervals. For older releases, such a window
+  // is its last interval, and the others get no point.
+  rows_field,
 };
 
 double read_double(ProtobufReader& in) { return std::bit_cast<double>(in.fixed(8)); }
@@ -151,6 +154,20 @@ bool read_windows(std::string_view bytes, Record& record) {
   return !in.is_broken();
 }
 
+bool read_rows(std::string_view bytes, Record& record) {
+  if (!record.progress || record.interval_ms <= 0 || record.interval_ms > time_max_ms) return false;
+  ProtobufReader in(bytes);
+  int64_t before_ms = -1;
+  int64_t all = 0;
+  for (Window& window : record.progress->windows) {
+    window.intervals = static_cast<int64_t>(std::clamp<uint64_t>(in.varint(), 1, windows_max));
+    window.interval_ms = record.interval_ms;
+    all += window.intervals;
+    if (window.first_ms() <= std::exchange(before_ms, window.end_ms)) return false;
+  }
+  return !in.is_broken() && all <= windows_max;
+}
+
 bool read_input(std::string_view bytes, Record& record) {
   ProtobufReader in(bytes);
   Record::Input& input = record.inputs.emplace_back();
@@ -203,6 +220,8 @@ bool read_field(const ProtobufReader& in, Record& record) {
       return true;
     case windows_field:
       return read_windows(in.bytes(), record);
+    case rows_field:
+      return read_rows(in.bytes(), record);
     case interval_field:
       record.interval_ms = static_cast<int64_t>(in.number());
       return true;
@@ -346,8 +365,14 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
   }
   // Without them, the record still has the sum of their increases, and fits into a message.
   constexpr size_t windows_bytes_max = 4 << 20;
-  if (field_.size() <= windows_bytes_max)
-    protobuf::append_bytes_field(record_, windows_field, field_);
+  if (field_.size() > windows_bytes_max) return;
+  protobuf::append_bytes_field(record_, windows_field, field_);
+  if (std::ranges::all_of(progress.windows, [](const Window& one) { return one.intervals == 1; }))
+    return;
+  field_.clear();
+  for (const Window& window : progress.windows)
+    append_varint(field_, static_cast<uint64_t>(window.intervals));
+  protobuf::append_bytes_field(record_, rows_field, field_);
 }
 
 void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets* histogram,

@@ -53,7 +53,8 @@ bool is_worse_than(const Buckets& total, const Buckets& increase) {
 
 }  // namespace
 
-Results::Results(Table& table, const Closings& closings, int64_t now_ms) : batches_(1) {
+Results::Results(Table& table, const Closings& closings, int64_t now_ms)
+    : timing_(table.timing()), parts_(1) {
   for (const EndedOutput& ended : table.take_ended())
     add(ended.series, ended.time_ms, stale_marker());
   if (closings.ready == 0) return;
@@ -90,26 +91,26 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms) : batch
 // plain counters.
 void Results::end_family(const SeriesStore& store) {
   constexpr size_t samples_per_batch = 10'000;
-  const auto has_part = [&](std::string_view suffix) {
+  const auto has_suffix = [&](std::string_view suffix) {
     return std::ranges::any_of(family_, [&](const Group* group) {
       return group->is_part && store.label(*group->result, metric_name_label).ends_with(suffix);
     });
   };
-  const bool is_whole = has_part("_bucket") && has_part("_count");
-  Batch& batch = batches_.back();
+  const bool is_whole = has_suffix("_bucket") && has_suffix("_count");
+  Part& part = parts_.back();
   for (const Group* group : family_) {
     const bool is_histogram = group->form != Group::Form::number || (is_whole && group->is_part);
     for (size_t i = 0; i < group->outputs.size(); ++i) {
       const std::string_view name = store.label(*group->outputs[i], metric_name_label);
-      if (!batch.types.families().empty() && batch.types.families().back().name == name) continue;
+      if (!part.types.families().empty() && part.types.families().back().name == name) continue;
       series_.push_back(group->outputs[i]);
       const bool counts = group->is_total() && group->rule->outputs[i].function == Output::sum;
       const FamilyType counting = is_histogram ? FamilyType::histogram : FamilyType::counter;
-      batch.types.add(name, counts ? counting : FamilyType::gauge);
+      part.types.add(name, counts ? counting : FamilyType::gauge);
     }
   }
   family_.clear();
-  if (batch.samples.size() + batch.histograms.size() >= samples_per_batch) batches_.emplace_back();
+  if (part.points.size() + part.filled >= samples_per_batch) parts_.emplace_back();
 }
 
 void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms) {
@@ -165,6 +166,16 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
   if (closing.until_ms < closing.from_ms) return;
   for (const InputNumber number : subject.live)
     subject.table.add_last_value(number, closing.from_ms, closing.until_ms + 1);
+  // Each window must be sent whole or not at all, and its points must lie on one line.
+  progress.cut_after(closing.from_ms - 1);
+  progress.cut_after(closing.until_ms);
+  if (!progress.late.is_zero()) {
+    progress.cut_after(progress.late_until_ms - 1);
+    progress.cut_after(progress.late_until_ms + timing.interval_ms - 1);
+  }
+  // Departures come between the points, and after a change of `interval` only some ends have one.
+  progress.separate_until(subject.table.may_go_raw(subject.group) ? closing.until_ms
+                                                                  : progress.former_until_ms);
   // An interval without a point hands its increase to the next one. That is no spike, because the
   // time between the two points is longer by as much.
   Amount increase;
@@ -174,10 +185,14 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
     if (window->end_ms < closing.from_ms || window->end_ms % timing.interval_ms != 0 ||
         !progress.has_point_at(window->end_ms))
       continue;
-    for (; sent_end <= window; ++sent_end) increase.add(sent_end->increase);
-    end_vacant_gauge(subject, closing, window->end_ms);
-    add_departures(subject, window->end_ms, window->values);
-    add_point(subject, window->end_ms, std::exchange(increase, {}), window->values);
+    for (; sent_end < window; ++sent_end) increase.add(sent_end->increase);
+    ++sent_end;
+    increase.add(window->increase.take(share_of(1, window->intervals)));
+    end_vacant_gauge(subject, closing, window->first_ms());
+    add_departures(subject, window->first_ms(), window->values);
+    add_point(subject, window->first_ms(), std::exchange(increase, {}), window->values);
+    if (window->intervals > 1)
+      add_point(subject, window->end_ms, std::move(window->increase), window->values, Gap::filled);
   }
   progress.windows.erase(progress.windows.begin(), sent_end);
   end_vacant_gauge(subject, closing, closing.until_ms + 1);
@@ -201,11 +216,13 @@ void Results::end_vacant_gauge(Subject& subject, const Closing& closing, int64_t
 
 void Results::add_departures(Subject& subject, int64_t until_ms, const InputValues& staying) {
   // The point or marker that follows keeps their series alive.
-  std::ranges::copy(subject.table.take_departures(subject.group, subject.inputs, until_ms, staying),
-                    std::back_inserter(batches_.back().samples));
+  for (const auto& [series, time_ms, value] :
+       subject.table.take_departures(subject.group, subject.inputs, until_ms, staying))
+    parts_.back().points.push_back({series, time_ms, value});
 }
 
-void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values) {
+void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values,
+                        Gap gap) {
   Group& group = subject.group;
   const bool is_total = group.is_total();
   if (!is_total && values.count == 0) return;
@@ -221,9 +238,11 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
       values.histogram->is_gauge = true;
       group.last_values[i] = values.histogram->count;
       add(group.outputs[i], time_ms, *values.histogram);
+      if (gap == Gap::filled) fill_gap();
     } else if (!lacks_values) {
       group.last_values[i] = compute(output, values);
       add(group.outputs[i], time_ms, group.last_values[i]);
+      if (gap == Gap::filled) fill_gap();
     }
   }
   const bool is_own = is_total ? group.has_own_values() : group.is_unchanged();
@@ -233,6 +252,7 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
     add_own_points(group, time_ms, total);
   } else if (is_total) {
     add_total(subject, time_ms, std::move(increase), total);
+    if (gap == Gap::filled && total != nullptr) fill_gap();
   } else {
     // The backend now has another value than a former total, which therefore can't go on.
     group.progress.sent = {};
@@ -246,15 +266,23 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
 void Results::add_own_points(Group& group, int64_t until_ms, const SeriesRef* series) {
   Progress& progress = group.progress;
   progress.late = {};
+  progress.pin_own_point(timing_.end_from(progress.next_ms()));
+  progress.pin_own_point(timing_.end_until(until_ms));
+  bool has_added = false;
   auto point = progress.own_points.begin();
   for (; point != progress.own_points.end() && point->time_ms <= until_ms; ++point) {
     if (series == nullptr || point->time_ms < progress.next_ms()) continue;
-    const Amount& own = progress.sent = std::move(point->amount);
+    const Amount& own = progress.sent = point->amount.copy();
     progress.sent_ms = point->time_ms;
     own.histogram ? add(*series, point->time_ms, *own.histogram)
                   : add(*series, point->time_ms, own.value);
+    if (std::exchange(has_added, true) && point->gap == Gap::filled) fill_gap();
     group.last_values[static_cast<size_t>(series - group.outputs.data())] = own.size();
   }
+  // The line to the next point needs its beginning.
+  if (point != progress.own_points.begin() && point != progress.own_points.end() &&
+      point->gap == Gap::filled)
+    --point;
   progress.own_points.erase(progress.own_points.begin(), point);
 }
 
@@ -284,7 +312,7 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
   const auto add_sample = [&](int64_t at_ms) {
     if (series == nullptr) return;
     is_native ? add(*series, at_ms, *total.histogram) : add(*series, at_ms, total.value);
-    batches_.back().starts.push_back({series->get(), progress.zero_ms, at_ms});
+    parts_.back().points.back().zero_ms = progress.zero_ms;
     subject.group.last_values[static_cast<size_t>(series - subject.group.outputs.data())] =
         is_native ? total.histogram->count : total.value;
   };
@@ -309,21 +337,121 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
 }
 
 void Results::add(const SeriesRef& series, int64_t time_ms, double value) {
-  batches_.back().samples.push_back({series_.emplace_back(series).get(), time_ms, value});
+  parts_.back().points.push_back({series_.emplace_back(series).get(), time_ms, value});
 }
 
 void Results::add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram) {
-  batches_.back().histograms.push_back(
-      {series_.emplace_back(series).get(), time_ms, &natives_.emplace_back(histogram.to_native())});
+  parts_.back().points.push_back({.series = series_.emplace_back(series).get(),
+                                  .time_ms = time_ms,
+                                  .histogram = &natives_.emplace_back(histogram.to_native())});
 }
 
+void Results::fill_gap() {
+  Part& part = parts_.back();
+  Point& point = part.points.back();
+  const auto last =
+      std::find_if(part.points.rbegin() + 1, part.points.rend(),
+                   [&](const Point& earlier) { return earlier.series == point.series; });
+  // No line leads across a reset.
+  if (last == part.points.rend() || last->zero_ms != point.zero_ms ||
+      (last->histogram == nullptr) != (point.histogram == nullptr))
+    return;
+  point.distance = static_cast<uint32_t>(last - part.points.rbegin());
+  point.filled = static_cast<uint32_t>((point.time_ms - 1) / timing_.interval_ms -
+                                       last->time_ms / timing_.interval_ms);
+  part.filled += point.filled;
+}
+
+// The points stay in their places, because others refer to them by their distance.
 size_t Results::remove(const std::function<bool(const Series&)>& is_chosen) {
-  const auto has_series = [&](const auto& sample) { return is_chosen(*sample.series); };
   size_t removed = 0;
-  for (Batch& batch : batches_)
-    removed +=
-        std::erase_if(batch.samples, has_series) + std::erase_if(batch.histograms, has_series);
+  for (Part& part : parts_) {
+    for (Point& point : part.points) {
+      if (point.series == nullptr || !is_chosen(*point.series)) continue;
+      point.series = nullptr;
+      removed += 1 + size_t{point.filled};
+    }
+  }
   return removed;
+}
+
+// Collects points, and passes them on early when the histograms that it has made are many.
+class Results::Batcher {
+ public:
+  Batcher(DeclaredTypes& types, const std::function<void(const Batch&)>& visit)
+      : batch_{.samples = {}, .histograms = {}, .starts = {}, .types = &types}, visit_(visit) {}
+
+  void add(const Point& point) {
+    if (point.histogram != nullptr) {
+      batch_.histograms.push_back({point.series, point.time_ms, point.histogram});
+    } else {
+      batch_.samples.push_back({point.series, point.time_ms, point.value});
+    }
+    if (point.zero_ms != never)
+      batch_.starts.push_back({point.series, point.zero_ms, point.time_ms});
+  }
+
+  void add_between(const Point& from, const Point& to, const Timing& timing) {
+    std::optional<Amount> total = amount_of(from);
+    const std::optional<Amount> last = amount_of(to);
+    if (!total || !last) return;
+    // The two ends of a gauge are the same, and may be infinite.
+    const bool is_level =
+        to.histogram != nullptr ? *to.histogram == *from.histogram : !(to.value > from.value);
+    Amount rest = is_level ? Amount() : last->since(*total);
+    Point point = from;
+    for (uint32_t left = to.filled; left > 0; --left) {
+      const int64_t last_ms = std::exchange(point.time_ms, timing.end_from(point.time_ms + 1));
+      if (!is_level) {
+        total->add(rest.take(share_of(point.time_ms - last_ms, to.time_ms - last_ms)));
+        point.value = std::min(total->value, to.value);
+        if (total->histogram) point.histogram = &made_.emplace_back(total->histogram->to_native());
+      }
+      add(point);
+      if (total->histogram) note_size_of(*total->histogram);
+    }
+  }
+
+  void flush() {
+    if (!batch_.samples.empty() || !batch_.histograms.empty()) visit_(batch_);
+    batch_.samples.clear();
+    batch_.histograms.clear();
+    batch_.starts.clear();
+    made_.clear();
+    buckets_ = 0;
+  }
+
+ private:
+  // Returns nothing if absurd counts have added up to infinity.
+  static std::optional<Amount> amount_of(const Point& point) {
+    if (point.histogram == nullptr) return Amount{.value = point.value};
+    const std::optional<Buckets> buckets = Buckets::from(*point.histogram);
+    return buckets ? std::optional(Amount::of(0, &*buckets)) : std::nullopt;
+  }
+
+  void note_size_of(const Buckets& histogram) {
+    constexpr size_t buckets_per_batch = 1 << 16;
+    buckets_ += histogram.positive.size() + histogram.negative.size() + histogram.bounds.size();
+    if (buckets_ >= buckets_per_batch) flush();
+  }
+
+  Batch batch_;
+  const std::function<void(const Batch&)>& visit_;
+  std::deque<NativeHistogram> made_;
+  size_t buckets_ = 0;
+};
+
+void Results::for_each_batch(const std::function<void(const Batch&)>& visit) {
+  for (Part& part : parts_) {
+    Batcher batcher(part.types, visit);
+    for (size_t i = 0; i < part.points.size(); ++i) {
+      const Point& point = part.points[i];
+      if (point.series == nullptr) continue;
+      if (point.filled > 0) batcher.add_between(part.points[i - point.distance], point, timing_);
+      batcher.add(point);
+    }
+    batcher.flush();
+  }
 }
 
 }  // namespace alloy::prometheus::aggregate

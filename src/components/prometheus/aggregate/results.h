@@ -2,6 +2,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <vector>
 
 #include "components/prometheus/aggregate/closing.h"
@@ -10,7 +11,7 @@
 namespace alloy::prometheus::aggregate {
 
 // Owns its series and histograms, so that it can be sent without a lock. The samples of each series
-// are in the order of their times.
+// are in the order of their times. Those that fill a gap are only made while they are sent.
 class Results {
  public:
   // It is about as large as a scrape, and has each of its classic histograms whole.
@@ -18,17 +19,35 @@ class Results {
     std::vector<Sample> samples;
     std::vector<HistogramSample> histograms;
     std::vector<CreatedTimestamp> starts;
-    DeclaredTypes types;
+    DeclaredTypes* types = nullptr;
   };
 
   // Computes the outputs of all groups that are ready, and notes in the table that they were sent.
   Results(Table& table, const Closings& closings, int64_t now_ms);
 
-  std::span<Batch> batches() { return batches_; }
+  // A batch isn't empty, and only lasts for the call.
+  void for_each_batch(const std::function<void(const Batch&)>& visit);
   // Removes the samples of the chosen series, and returns their number.
   size_t remove(const std::function<bool(const Series&)>& is_chosen);
 
  private:
+  struct Point {
+    const Series* series = nullptr;  // It is null if the point has been removed.
+    int64_t time_ms = 0;
+    double value = 0;
+    const NativeHistogram* histogram = nullptr;
+    int64_t zero_ms = never;  // Only a total has a start time.
+    uint32_t filled = 0;      // So many points lie between it and the last one of its series,
+    uint32_t distance = 0;    // which stands so many places before it.
+  };
+  // The points of whole families.
+  struct Part {
+    std::vector<Point> points;
+    size_t filled = 0;  // The sum of its points' numbers.
+    DeclaredTypes types;
+  };
+  class Batcher;
+
   // A group whose points are being computed.
   struct Subject {
     Table& table;
@@ -43,13 +62,17 @@ class Results {
   void add_intervals(Subject& subject, const Closing& closing);
   void end_vacant_gauge(Subject& subject, const Closing& closing, int64_t before_ms);
   void add_departures(Subject& subject, int64_t until_ms, const InputValues& staying);
-  void add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values);
+  void add_point(Subject& subject, int64_t time_ms, Amount increase, InputValues& values,
+                 Gap gap = Gap::empty);
   void add_total(Subject& subject, int64_t time_ms, Amount increase, const SeriesRef* series);
   void add_own_points(Group& group, int64_t until_ms, const SeriesRef* series);
   void add(const SeriesRef& series, int64_t time_ms, double value);
   void add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram);
+  // Fills the gap before the point that was added last.
+  void fill_gap();
 
-  std::vector<Batch> batches_;
+  Timing timing_;
+  std::vector<Part> parts_;
   std::vector<const Group*> family_;  // The last groups, which have the same owner key.
   std::vector<SeriesRef> series_;
   std::deque<NativeHistogram> natives_;

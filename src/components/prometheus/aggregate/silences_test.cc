@@ -1,0 +1,131 @@
+// The intervals that a silent source has missed take no memory each, and still get their points.
+#include "components/prometheus/aggregate/testing/bench.h"
+
+namespace alloy::prometheus::aggregate::on_bench {
+namespace {
+
+// Each bucket has the same count.
+NativeHistogram level_buckets(uint32_t buckets, int64_t count) {
+  NativeHistogram histogram;
+  histogram.schema = 8;
+  histogram.count = buckets * static_cast<uint64_t>(count);
+  histogram.positive_spans = {{0, buckets}};
+  histogram.positive_deltas.resize(buckets);
+  histogram.positive_deltas.front() = count;
+  return histogram;
+}
+
+size_t buckets_in(const Progress& progress) {
+  size_t buckets = 0;
+  const auto count = [&](const std::unique_ptr<Buckets>& histogram) {
+    buckets += histogram ? histogram->positive.size() : 0;
+  };
+  for (const Window& window : progress.windows) count(window.increase.histogram);
+  for (const OwnPoint& point : progress.own_points) count(point.amount.histogram);
+  return buckets;
+}
+
+// Each series rises by 1 per second, or has that rise in each of its buckets. Gauges stay at 5.
+void push_all(Bench& bench, int64_t second, uint32_t buckets = 160) {
+  const auto value = static_cast<double>(second + 1);
+  bench.push({{"c_total,pod=a", value}, {"own_total", value}, {"g,pod=a", 5}});
+  for (const char* name : {"h,pod=a", "own"})
+    bench.push_histogram(name, bench.now_ms(), level_buckets(buckets, second + 1));
+  NativeHistogram gauge = level_buckets(buckets, 5);
+  gauge.reset_hint = NativeHistogram::ResetHint::gauge;
+  bench.push_histogram("level,pod=a", bench.now_ms(), gauge);
+}
+
+// Leaves the first samples after the silence in open intervals.
+void pass_silence(Bench& bench, int seconds, uint32_t buckets = 160) {
+  bench.selector = R"({__name__=~".+"})";
+  bench.configure();
+  bench.pass(41, [&](int second) { push_all(bench, second, buckets); });
+  bench.pass(seconds);
+  push_all(bench, 41 + seconds, buckets);
+}
+
+}  // namespace
+
+TEST_CASE("the stored totals after a silence have the same size however long it was") {
+  std::vector<size_t> sizes;
+  for (const int seconds : {20, 200}) {
+    Bench bench(2s);
+    pass_silence(bench, seconds);
+    sizes.push_back(bench.aggregator->state().size());
+  }
+  CHECK(sizes[1] < sizes[0] * 11 / 10);
+}
+
+TEST_CASE("a result keeps a few copies of the buckets however many intervals a sample spans") {
+  const Timing timing{.interval_ms = 1000, .stale_after_ms = 3'600'000};
+  const Buckets buckets = Buckets::from(level_buckets(160, 100'000)).value();
+  Progress progress;
+  const Progress::Span span{.from_ms = 500, .to_ms = 2'000'500, .arrived_ms = 2'000'500};
+  progress.trace_own({}, Amount::of(0, &buckets), Amount::of(0, &buckets), span, timing);
+  for (int input = 0; input < 100; ++input) progress.spread(Amount::of(0, &buckets), span, timing);
+  CHECK(buckets_in(progress) <= 6 * 160);
+  CHECK(progress.take_until(1'000'000).size() == 100 * 160 * 49'975);
+  CHECK(progress.take_until(INT64_MAX).size() == 100 * 160 * 50'025);
+}
+
+TEST_CASE("each interval of a silence gets its share, also of a large histogram") {
+  for (const std::string_view event : {"none", "restart", "new interval"}) {
+    CAPTURE(event);
+    constexpr uint32_t buckets = 600;
+    Bench bench(2s);
+    pass_silence(bench, 200, buckets);
+    if (event == "new interval") bench.arguments().interval = 4s;
+    if (event != "none") {
+      bench.disk = bench.aggregator->state();
+      bench.start();
+    }
+    bench.pass(1);
+    bench.pass(20, [&](int second) { push_all(bench, 242 + second, buckets); });
+    const size_t points_min = event == "new interval" ? 70 : 125;
+    for (const auto& [name, rate] : {std::pair{"c_total", 1U}, {"h", buckets}}) {
+      CHECK(bench.backend->histories.at(name).size() > points_min);
+      for (const double found : rates_of(bench.backend->histories.at(name)))
+        REQUIRE(found == doctest::Approx(rate).epsilon(0.01));
+    }
+    for (const auto& [name, rate] : {std::pair{"own_total", 1U}, {"own", buckets}}) {
+      // The points of a result's own series aren't stored.
+      if (event == "none") CHECK(bench.backend->histories.at(name).size() > points_min);
+      for (const double found : rates_of(bench.backend->histories.at(name)))
+        REQUIRE(found == doctest::Approx(rate).epsilon(0.01));
+    }
+    for (const auto& [name, value] : {std::pair{"g", 5U}, {"level", 5 * buckets}}) {
+      CHECK(bench.backend->histories.at(name).size() > points_min);
+      for (const TimedValue& point : bench.backend->histories.at(name))
+        REQUIRE(point.value == value);
+    }
+  }
+}
+
+TEST_CASE("the histograms that fill a silence are passed on in pieces") {
+  constexpr uint32_t buckets = 2000;
+  Bench bench(2s);
+  pass_silence(bench, 100, buckets);
+  Aggregator::Closed closed = bench.aggregator->close_at_stop();
+  size_t histograms = 0;
+  closed.results.for_each_batch([&](const Results::Batch& batch) {
+    histograms += batch.histograms.size();
+    CHECK(batch.histograms.size() <= 50);
+  });
+  CHECK(histograms >= 150);
+}
+
+TEST_CASE("the oldest intervals give their increase to the next one when too many wait") {
+  const Timing timing{.interval_ms = 1000};
+  Progress progress;
+  for (int64_t from_ms = 500; from_ms < 20'000'000; from_ms += 200'000) {
+    const int64_t to_ms = from_ms + 200'000;
+    progress.spread({200}, {.from_ms = from_ms, .to_ms = to_ms, .arrived_ms = to_ms}, timing);
+    REQUIRE(progress.windows.back().end_ms - progress.windows.front().first_ms() <
+            windows_max * 1000);
+  }
+  CHECK(progress.first_point_ms == progress.windows.front().end_ms);
+  CHECK(progress.take_until(INT64_MAX).value == 20'000);
+}
+
+}  // namespace alloy::prometheus::aggregate::on_bench
