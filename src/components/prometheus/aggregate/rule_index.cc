@@ -10,6 +10,28 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
+using Matcher = LogSelector::Matcher;
+using Operation = LogSelector::Operation;
+
+// So few rules are simply tried.
+constexpr size_t tried_directly_max = 4;
+constexpr std::string_view any_case = "(?i)";
+
+// Texts are listed and looked up in lower case, so that a pattern may ignore the case.
+std::string folded(std::string_view text) {
+  // Only the Kelvin sign and the long s are equal to a letter of ASCII then.
+  constexpr std::string_view kelvin = "\u212a";
+  constexpr std::string_view long_s = "\u017f";
+  std::string lower;
+  while (!text.empty()) {
+    const bool is_k = text.starts_with(kelvin);
+    const bool is_s = text.starts_with(long_s);
+    lower += is_k ? 'k' : is_s ? 's' : ascii::to_lower(text.front());
+    text.remove_prefix(is_k ? kelvin.size() : is_s ? long_s.size() : 1);
+  }
+  return lower;
+}
+
 // Returns the size of the class, escape or count at the beginning of a pattern. Returns nothing if
 // it has a form that is too rare to be worth knowing.
 std::optional<size_t> token_size(std::string_view pattern) {
@@ -90,6 +112,25 @@ std::optional<std::string> spelled_out(std::string_view pattern) {
   return all;
 }
 
+// Returns patterns that together match what this one does, or none if it can't tell.
+std::vector<std::string> alternatives_of(std::string_view pattern) {
+  const std::optional<std::string> longer = spelled_out(pattern);
+  std::vector<std::string> alternatives = {""};
+  int depth = 0;
+  for (std::string_view rest = longer ? *longer : pattern; !rest.empty();) {
+    const std::optional<size_t> size = token_size(rest);
+    depth += (rest.front() == '(' ? 1 : 0) - (rest.front() == ')' ? 1 : 0);
+    if (!size || depth < 0) return {};
+    if (depth == 0 && rest.front() == '|') {
+      alternatives.emplace_back();
+    } else {
+      alternatives.back() += rest.substr(0, *size);
+    }
+    rest.remove_prefix(*size);
+  }
+  return alternatives;
+}
+
 // Each value that a matcher accepts begins with one of these texts, or else contains one.
 struct Listing {
   std::vector<std::string> texts;
@@ -113,12 +154,75 @@ void add_listings(std::string_view pattern, std::vector<Listing>& listings) {
   }
 }
 
-std::vector<Listing> listings_of(const LogSelector::Matcher& matcher) {
+std::vector<Listing> listings_of(Matcher matcher) {
+  const bool is_pattern = matcher.operation == Operation::matches;
+  if (is_pattern && matcher.value.starts_with(any_case)) matcher.value.erase(0, any_case.size());
   std::vector<Listing> listings = {{.texts = beginnings_of(matcher)}};
-  if (matcher.operation != LogSelector::Operation::matches) return listings;
-  add_listings(matcher.value, listings);
-  if (const auto longer = spelled_out(matcher.value)) add_listings(*longer, listings);
+  if (is_pattern) {
+    add_listings(matcher.value, listings);
+    if (const auto longer = spelled_out(matcher.value)) add_listings(*longer, listings);
+  }
+  std::erase_if(listings,
+                [](const Listing& one) { return one.texts.empty() || contains(one.texts, ""); });
+  for (Listing& listing : listings)
+    for (std::string& text : listing.texts) text = folded(text);
   return listings;
+}
+
+// Each listing comes with its label. A label that only has to exist is listed under the empty text.
+std::vector<std::pair<std::string_view, Listing>> listings_of(const SeriesSelector& selector) {
+  std::vector<std::pair<std::string_view, Listing>> listings;
+  bool has_name_pattern = false;
+  for (const Matcher& matcher : selector.matchers()) {
+    for (Listing& listing : listings_of(matcher))
+      listings.emplace_back(matcher.label, std::move(listing));
+    if (matcher.label == metric_name_label && matcher.expression) has_name_pattern = true;
+  }
+  // Unlisted rules are sorted out once per name, which is better.
+  if (listings.empty() && has_name_pattern) return {};
+  for (const Matcher& matcher : selector.matchers()) {
+    if (matcher.label != metric_name_label && !matcher.accepts(""))
+      listings.emplace_back(matcher.label, Listing{.texts = {""}});
+  }
+  return listings;
+}
+
+// A label, an operation and a value, as in a matcher. The value may be one alternative of a
+// pattern.
+struct Demand {
+  std::string_view label;  // The rule owns the text.
+  Operation operation = Operation::equal;
+  bool is_alternative = false;
+  std::string value;
+
+  auto operator<=>(const Demand&) const = default;
+};
+
+// A value that a negative pattern accepts matches none of its alternatives.
+std::vector<Demand> demands_of(const Matcher& matcher) {
+  std::vector<Demand> demands;
+  if (matcher.operation == Operation::not_matches) {
+    const size_t flag_size = matcher.value.starts_with(any_case) ? any_case.size() : 0;
+    for (const std::string& one : alternatives_of(matcher.value.substr(flag_size)))
+      demands.push_back(
+          {matcher.label, matcher.operation, true, flag_size > 0 ? "(?i:" + one + ")" : one});
+  }
+  if (demands.empty()) demands.push_back({matcher.label, matcher.operation, false, matcher.value});
+  return demands;
+}
+
+// The value has the positions of the rules that make the demand, in their order.
+std::map<Demand, std::vector<size_t>> demands_of(std::span<const RulePointer> rules) {
+  std::map<Demand, std::vector<size_t>> demands;
+  for (size_t position = 0; position < rules.size(); ++position) {
+    for (const Matcher& matcher : rules[position]->selector.matchers()) {
+      for (Demand& demand : demands_of(matcher)) {
+        std::vector<size_t>& sharing = demands[std::move(demand)];
+        if (sharing.empty() || sharing.back() != position) sharing.push_back(position);
+      }
+    }
+  }
+  return demands;
 }
 
 }  // namespace
@@ -128,6 +232,7 @@ RuleIndex::RuleIndex(std::vector<RulePointer> rules) : rules_(std::move(rules)) 
     by_key_.try_emplace(rules_[position]->key, position);
     add(position);
   }
+  find_conditions();
 }
 
 // The listing with the shortest lists is chosen, so rules that share a name or its beginning are
@@ -136,38 +241,97 @@ void RuleIndex::add(size_t position) {
   Beginnings* best = nullptr;
   Listing best_listing;
   std::pair<size_t, size_t> best_size = {SIZE_MAX, SIZE_MAX};
-  for (const LogSelector::Matcher& matcher : rules_[position]->selector.matchers()) {
-    for (Listing& listing : listings_of(matcher)) {
-      if (listing.texts.empty() || contains(listing.texts, "")) continue;
-      Beginnings& listed = by_label_[matcher.label];
-      // The shortest list comes first, since rules may share one of their alternatives.
-      std::vector<size_t> sizes;
-      for (const std::string& text : listing.texts) sizes.push_back(listed.rules[text].size());
-      const std::pair size(std::ranges::min(sizes), std::ranges::max(sizes));
-      if (size >= best_size) continue;
-      best = &listed;
-      best_listing = std::move(listing);
-      best_size = size;
-    }
+  for (auto& [label, listing] : listings_of(rules_[position]->selector)) {
+    Beginnings& listed = by_label_[std::string(label)];
+    // The shortest list comes first, since rules may share one of their alternatives.
+    std::vector<size_t> sizes;
+    for (const std::string& text : listing.texts) sizes.push_back(listed.rules[text].size());
+    // Far more series have a label than one of its values.
+    if (listing.texts.front().empty()) sizes.front() += tried_directly_max;
+    const std::pair size(std::ranges::min(sizes), std::ranges::max(sizes));
+    if (size >= best_size) continue;
+    best = &listed;
+    best_listing = std::move(listing);
+    best_size = size;
   }
-  if (best == nullptr) return unlisted_.push_back(position);
+  if (best == nullptr) {
+    const auto& matchers = rules_[position]->selector.matchers();
+    const bool has_name = std::ranges::count(matchers, metric_name_label, &Matcher::label) > 0;
+    return (has_name ? unlisted_ : unlisted_for_all_names_).push_back(position);
+  }
   for (const std::string& text : best_listing.texts) {
     best->lengths[text.size()] |= best_listing.is_anywhere;
     best->rules[text].push_back(position);
   }
 }
 
+void RuleIndex::find_conditions() {
+  constexpr size_t conditions_per_rule_max = 8;
+  // Alternatives that the same rules refuse are one pattern again, which is faster than many.
+  std::map<std::pair<std::string_view, std::vector<size_t>>, size_t> patterns;
+  for (const auto& [demand, sharing] : demands_of(rules_)) {
+    const auto& [label, operation, is_alternative, value] = demand;
+    if (sharing.size() <= tried_directly_max) continue;
+    if (is_alternative) {
+      const auto [known, is_new] = patterns.try_emplace({label, sharing}, conditions_.size());
+      if (!is_new) {
+        conditions_[known->second].matcher.value += "|" + value;
+        continue;
+      }
+    }
+    conditions_.push_back({{std::string(label), operation, value, std::nullopt}, sharing});
+  }
+  std::ranges::sort(conditions_, std::greater(),
+                    [](const Condition& one) { return one.rules.size(); });
+  conditions_of_.resize(rules_.size());
+  for (size_t i = 0; i < conditions_.size(); ++i) {
+    for (const size_t position : conditions_[i].rules)
+      if (conditions_of_[position].size() < conditions_per_rule_max)
+        conditions_of_[position].push_back(i);
+  }
+}
+
+void RuleIndex::exclude_alike(size_t position, std::span<const Label> labels,
+                              std::string_view only_label, Findings& findings) const {
+  for (const size_t number : conditions_of_[position]) {
+    auto& [matcher, sharing] = conditions_[number];
+    findings.is_asked.resize(conditions_.size());
+    if (findings.is_asked[number] || (!only_label.empty() && matcher.label != only_label)) continue;
+    findings.is_asked[number] = true;
+    if (!matcher.expression &&
+        (matcher.operation == Operation::matches || matcher.operation == Operation::not_matches)) {
+      auto expression = RegularExpression::create(matcher.value);
+      // One that has become too large excludes nothing.
+      if (!expression) sharing.clear();
+      matcher.expression = std::move(expression).value_or(RegularExpression());
+    }
+    ++tries_;
+    if (matcher.accepts(value_of(labels, matcher.label))) continue;
+    findings.is_excluded.resize(rules_.size());
+    for (const size_t other : sharing) findings.is_excluded[other] = true;
+    return;
+  }
+}
+
 std::vector<size_t> RuleIndex::unlisted_for(std::string_view name) const {
-  constexpr size_t tried_directly_max = 4;
   constexpr size_t remembered_bytes_max = 8 << 20;
   if (unlisted_.size() <= tried_directly_max) return unlisted_;
   if (const auto known = by_name_.find(name); known != by_name_.end()) return known->second;
-  std::vector<size_t> positions = unlisted_;
-  std::erase_if(positions, [&](size_t position) {
-    return std::ranges::any_of(rules_[position]->selector.matchers(), [&](const auto& matcher) {
-      return matcher.label == metric_name_label && !matcher.accepts(name);
-    });
-  });
+  const Label label{metric_name_label, name};
+  const auto refuses_name = [&](const Matcher& matcher) {
+    return matcher.label == metric_name_label && !matcher.accepts(name);
+  };
+  std::vector<size_t> positions;
+  Findings findings;
+  for (const size_t position : unlisted_) {
+    if (findings.excludes(position)) continue;
+    ++tries_;
+    if (std::ranges::any_of(rules_[position]->selector.matchers(), refuses_name)) {
+      exclude_alike(position, {&label, 1}, metric_name_label, findings);
+    } else {
+      positions.push_back(position);
+    }
+  }
   if (by_name_bytes_ > remembered_bytes_max) {
     by_name_.clear();
     by_name_bytes_ = 0;
@@ -179,26 +343,36 @@ std::vector<size_t> RuleIndex::unlisted_for(std::string_view name) const {
 
 std::vector<size_t> RuleIndex::candidates(std::span<const Label> labels) const {
   std::vector<size_t> positions = unlisted_for(value_of(labels, metric_name_label));
-  std::set<const std::vector<size_t>*> lists;
+  std::set<const std::vector<size_t>*> lists = {&unlisted_for_all_names_};
   for (const Label& label : labels) {
     const auto listed = by_label_.find(label.name);
     if (listed == by_label_.end()) continue;
+    const std::string lower = folded(label.value);
+    const std::string_view value = lower;
     for (const auto [length, is_anywhere] : listed->second.lengths) {
-      if (length > label.value.size()) break;
-      for (size_t place = 0; place <= (is_anywhere ? label.value.size() - length : 0); ++place) {
-        const auto found = listed->second.rules.find(label.value.substr(place, length));
+      if (length > value.size()) break;
+      for (size_t place = 0; place <= (is_anywhere ? value.size() - length : 0); ++place) {
+        const auto found = listed->second.rules.find(value.substr(place, length));
         if (found != listed->second.rules.end()) lists.insert(&found->second);
       }
     }
   }
   for (const auto* list : lists) positions.insert(positions.end(), list->begin(), list->end());
-  if (!lists.empty()) std::ranges::sort(positions);
+  if (!std::ranges::is_sorted(positions)) std::ranges::sort(positions);
   return positions;
 }
 
 RulePointer RuleIndex::first_match(std::span<const Label> labels) const {
-  for (const size_t position : candidates(labels))
+  // Apart from `up`, no rule takes a series that a selector without matchers leaves alone.
+  if (value_of(labels, metric_name_label) != "up" && !SeriesSelector().aggregates(labels))
+    return nullptr;
+  Findings findings;
+  for (const size_t position : candidates(labels)) {
+    if (findings.excludes(position)) continue;
+    ++tries_;
     if (rules_[position]->selector.aggregates(labels)) return rules_[position];
+    exclude_alike(position, labels, "", findings);
+  }
   return nullptr;
 }
 

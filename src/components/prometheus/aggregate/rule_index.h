@@ -10,7 +10,9 @@
 
 namespace alloy::prometheus::aggregate {
 
-// Each rule is listed under the texts that one of its labels must begin with, or else contain. Not
+// Each rule is listed under the texts that one of its labels must begin with, or else contain. That
+// doesn't help with negative matchers. But many rules only refuse the same series if they have a
+// condition in common, so a rule that fails takes those with the same reason along. Not
 // thread-safe.
 class RuleIndex {
  public:
@@ -23,6 +25,8 @@ class RuleIndex {
   RulePointer with_key(uint64_t key) const;
   // Returns the positions of the rules that first_match() may try.
   std::vector<size_t> candidates(std::span<const Label> labels) const;
+  // Returns how often a rule or a shared condition has been tried.
+  size_t tries() const { return tries_; }
 
  private:
   struct Beginnings {
@@ -30,16 +34,37 @@ class RuleIndex {
     std::map<std::string, std::vector<size_t>, std::less<>> rules;
   };
 
+  // A matcher, or some alternatives of a negative pattern, that several rules have.
+  struct Condition {
+    LogSelector::Matcher matcher;  // Its pattern is compiled when it is first needed.
+    std::vector<size_t> rules;
+  };
+  // What is known about one series. The indexes are the positions of rules and conditions.
+  struct Findings {
+    std::vector<bool> is_excluded;
+    std::vector<bool> is_asked;
+
+    bool excludes(size_t position) const { return !is_excluded.empty() && is_excluded[position]; }
+  };
+
   void add(size_t position);
+  void find_conditions();
+  // Follows the failure of a rule. If `only_label` isn't empty, other labels are unknown.
+  void exclude_alike(size_t position, std::span<const Label> labels, std::string_view only_label,
+                     Findings& findings) const;
   std::vector<size_t> unlisted_for(std::string_view name) const;
 
   std::vector<RulePointer> rules_;
   std::unordered_map<uint64_t, size_t> by_key_;
   std::map<std::string, Beginnings, std::less<>> by_label_;
-  std::vector<size_t> unlisted_;
+  std::vector<size_t> unlisted_for_all_names_;
+  std::vector<size_t> unlisted_;  // These have a matcher for the name.
   // Remembers which of those accept a metric's name.
   mutable std::map<std::string, std::vector<size_t>, std::less<>> by_name_;
   mutable size_t by_name_bytes_ = 0;
+  mutable std::vector<Condition> conditions_;
+  std::vector<std::vector<size_t>> conditions_of_;  // The index is the position of the rule.
+  mutable size_t tries_ = 0;
 };
 
 }  // namespace alloy::prometheus::aggregate

@@ -119,11 +119,77 @@ TEST_CASE("rules that share a name and an alternative are told apart by their ot
 TEST_CASE("rules without a plain text are sorted out by the name of the metric") {
   std::vector<RulePointer> rules(30'000);
   for (size_t i = 0; i < rules.size(); ++i)
-    rules[i] = rule_matching(fmt::format(R"({{__name__=~"(?i)._x{}"}})", i));
+    rules[i] = rule_matching(fmt::format(R"({{__name__=~"(?s)._x{}"}})", i));
   const RuleIndex index(rules);
   for (const char* pod : {"a", "b"}) {
     const std::vector<Label> labels = {{"__name__", "m_x29000"}, {"pod", pod}};
     CHECK(index.candidates(labels) == std::vector<size_t>{29'000});
+  }
+}
+
+TEST_CASE("ten times as many negative or caseless rules take no more tries") {
+  for (const std::string_view shape :
+       {R"({{job=~".+",pod!~"p.*|{}"}})", R"({{pod!~"(?i)(a{}|P).*"}})",
+        R"({{job=~"(?i)j{}[a-z]+"}})", R"({{job!="",zone{}!=""}})", R"({{zone{}=~".+"}})",
+        R"({{job!="q",pod!="a{}"}})", R"({{__name__!~"h.*|a{}"}})",
+        R"({{__name__!="a{}",zone!=""}})"}) {
+    CAPTURE(shape);
+    for (const int count : {30, 300}) {
+      std::vector<RulePointer> rules;
+      for (int i = 0; i < count; ++i)
+        rules.push_back(rule_matching(fmt::format(fmt::runtime(shape), i)));
+      const RuleIndex index(rules);
+      for (int i = 0; i < 100; ++i) {
+        const std::string name = fmt::format("h{}", i);
+        const std::string pod = fmt::format("p{}", i);
+        const std::vector<Label> labels = {{"__name__", name}, {"job", "q"}, {"pod", pod}};
+        REQUIRE(index.first_match(labels) == nullptr);
+      }
+      CHECK(index.tries() <= 100 * 4);
+    }
+  }
+}
+
+TEST_CASE("the quantile of a summary tries no rule") {
+  const RuleIndex index({rule_matching(R"({job!="a"})")});
+  const std::vector<Label> labels = {{"__name__", "m"}, {"quantile", "0.5"}};
+  CHECK(index.first_match(labels) == nullptr);
+  CHECK(index.tries() == 0);
+}
+
+TEST_CASE("the index finds the first of random rules that share some of their conditions") {
+  constexpr std::string_view parts[] = {"a", "k",  "S.*", ".+",    "",        "a(b|k)",
+                                        "b", "ab", "a?",  "[ab]+", R"(\x61)", "(?i)B"};
+  constexpr std::string_view operations[] = {"!~", "!~", "!~", "=~", "!=", "="};
+  constexpr std::string_view frames[] = {"{}", "{}", "(?i){}", "({})", "a({})", "(?i)(?:{}).*"};
+  constexpr std::string_view values[] = {"", "a", "A", "b", "ab", "aK", "k", "\u212a", "\u017fa"};
+  std::mt19937 random(1);
+  const auto any_of = [&](const auto& all) { return all[random() % std::size(all)]; };
+  const auto any_matcher = [&](std::string_view label, std::string_view shared) {
+    const std::string inner = fmt::format("{}|{}|{}", any_of(parts), shared, any_of(parts));
+    const std::string_view operation = any_of(operations);
+    const std::string value = operation.ends_with('~')
+                                  ? fmt::format(fmt::runtime(any_of(frames)), inner)
+                                  : std::string(any_of(parts));
+    return fmt::format("{}{}{}", label, operation, quote(value));
+  };
+  for (int round = 0; round < 40; ++round) {
+    const std::string_view shared = any_of(parts);
+    std::vector<RulePointer> rules(60);
+    for (RulePointer& rule : rules) {
+      const std::string first = any_matcher(random() % 2 == 0 ? "__name__" : "pod", shared);
+      rule = rule_matching(fmt::format("{{{},{}}}", first, any_matcher("job", shared)));
+    }
+    const RuleIndex index(rules);
+    for (int series = 0; series < 100; ++series) {
+      std::vector<Label> labels;
+      for (const char* name : {"__name__", "job", "pod"})
+        if (const std::string_view value = any_of(values); !value.empty())
+          labels.push_back({name, value});
+      const auto first = std::ranges::find_if(
+          rules, [&](const RulePointer& rule) { return rule->selector.aggregates(labels); });
+      REQUIRE(index.first_match(labels) == (first == rules.end() ? nullptr : *first));
+    }
   }
 }
 
