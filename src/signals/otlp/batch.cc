@@ -315,11 +315,14 @@ std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_ma
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
                         size_t items_max) {
   std::vector<Part> parts;
-  for_each_piece(signal, encoded, {.first_items = first_items_max, .items = items_max},
-                 [&](Part part) {
-                   parts.push_back(std::move(part));
-                   return true;
-                 });
+  PieceLimits limits{.first_items = first_items_max, .items = items_max};
+  // These parts are all in memory at once.
+  if (const uint64_t limit = RequestBudget::memory_limit(); limit > 0)
+    limits.repeated_bytes = limit / 8;
+  for_each_piece(signal, encoded, limits, [&](Part part) {
+    parts.push_back(std::move(part));
+    return true;
+  });
   return parts;
 }
 

@@ -176,6 +176,25 @@ TEST_CASE("otlp: pieces of a size have all items, and end when nobody wants more
   CHECK(calls == 2);
 }
 
+TEST_CASE("otlp: parts that are in memory together repeat their resource within the limit") {
+  const auto field = [](uint32_t number, std::string_view content) {
+    std::string out;
+    protobuf::append_bytes_field(out, number, content);
+    return out;
+  };
+  std::string records;
+  for (int i = 0; i < 50; ++i) records += field(2, "");
+  const std::string whole = field(1, field(3, std::string(1 << 20, 'x')) + field(2, records));
+  RequestBudget::set_memory_limit(64 << 20);
+  const std::vector<Part> parts = split(Signal::logs, whole, 1);
+  size_t passing = 0;
+  for_each_piece(Signal::logs, whole, {1, 1}, [&](const Part&) { return ++passing > 0; });
+  RequestBudget::set_memory_limit(0);
+  REQUIRE(parts.size() == 9);
+  CHECK(parts.back().items == 42);
+  CHECK(passing == 50);
+}
+
 TEST_CASE("otlp: a metric with many points is cut, too") {
   Scratch scratch;
   const auto root = Lazy<Telemetry<Metric>>::create(scratch);

@@ -1,6 +1,5 @@
 #include "signals/otlp/pieces.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,7 +34,8 @@ class Splitter {
       if (!is_or_has_items(field)) continue;
       if (is_item(field)) {
         // Each part repeats its resource. Beyond the budget, the rest stays together.
-        if (is_full() && !budget_.is_exceeded()) finish();
+        if (is_full() && repeated_bytes_ < limits_.repeated_bytes && !budget_.is_exceeded())
+          finish();
         open_[level].parts += reader.whole_field();
         ++items_;
       } else {
@@ -51,11 +51,8 @@ class Splitter {
     Part part{std::exchange(open_[0].parts, {}), std::exchange(items_, 0)};
     part.encoded.insert(0, open_[0].around);
     items_max_ = limits_.items;
-    size_t repeated_bytes = 0;
-    for (const Level& level : open_) repeated_bytes += level.around.size();
-    repeated_bytes = std::min(repeated_bytes, part.encoded.size());
-    budget_.add_written(repeated_bytes);
-    budget_.add_repeated(part.encoded.size() - repeated_bytes);
+    for (const Level& level : open_) repeated_bytes_ += level.around.size();
+    budget_.add_repeated(part.encoded.size());
     is_wanted_ = take_(std::move(part));
   }
 
@@ -105,6 +102,7 @@ class Splitter {
   const std::function<bool(Part)>& take_;
   bool is_wanted_ = true;
   size_t items_ = 0;
+  size_t repeated_bytes_ = 0;
   std::vector<Level> open_;
 };
 

@@ -17,6 +17,8 @@ struct PieceLimits {
   // A piece ends with the item that reaches this size, but not while the resource and scope that it
   // repeats would be much of it.
   size_t bytes = SIZE_MAX;
+  // Once the pieces have repeated this much, the rest stays together.
+  size_t repeated_bytes = SIZE_MAX;
 };
 
 // Gives the pieces to `take` in order, until it returns false. They repeat resources, scopes and

@@ -5,6 +5,7 @@
 
 #include "base/memory/memory_share.h"
 #include "components/shared/outgoing/write_behind.h"
+#include "signals/otlp/pieces.h"
 
 namespace alloy::otelcol {
 namespace {
@@ -53,13 +54,15 @@ void Batcher::add(const QueueRecord& content, size_t items, const DeliveryPointe
   const size_t items_max = std::max<size_t>(1, size_max / item_size);
   const size_t room = (size_max - std::min(size_max, gathered)) / item_size;
   if (room == 0 && batch != open_.end()) close(batch);
-  const std::vector<otlp::Part> parts =
-      otlp::split(options_.signal, content.encoded, room > 0 ? room : items_max, items_max);
-  for (const otlp::Part& part : parts) {
-    add_part({content.client, part.encoded}, part.items, delivery, waits);
+  // Each part repeats its resource, so together they can be far larger than the request.
+  bool is_first = true;
+  const otlp::PieceLimits limits{.first_items = room > 0 ? room : items_max, .items = items_max};
+  otlp::for_each_piece(options_.signal, content.encoded, limits, [&](const otlp::Part& part) {
     batch = open_.find(content.client);
-    if (&part != &parts.back() && batch != open_.end()) close(batch);
-  }
+    if (!std::exchange(is_first, false) && batch != open_.end()) close(batch);
+    add_part({content.client, part.encoded}, part.items, delivery, waits);
+    return true;
+  });
 }
 
 void Batcher::add_part(const QueueRecord& content, size_t items, const DeliveryPointer& delivery,
