@@ -1,7 +1,9 @@
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
+#include <unordered_map>
 
 #include "components/otelcol/receiver/prometheus/families.h"
 #include "signals/metrics/series_grouping.h"
@@ -51,28 +53,140 @@ void add_origins(const Origins& origins, const MetricBatch& batch, const SeriesS
       for (const auto& [scope, position] : found->second) piece.samples.push_back(position);
 }
 
-// Looks at a few items, since the series of a scrape are alike. A point has its labels twice, and
-// one of another target than its neighbour usually needs a metric and a resource of its own.
-uint64_t estimate_bytes(const auto& items, const SeriesStore& store) {
-  constexpr size_t looks_max = 256;
+// A point has its labels twice.
+template <class Item>
+uint64_t bytes_of_point(const Item& item, const SeriesStore& store) {
   constexpr uint64_t point_bytes = 200;
   constexpr uint64_t bucket_bytes = 48;  // Each form on the way has its own list of counts.
+  uint64_t bytes = point_bytes;
+  if constexpr (requires { item.histogram; })
+    bytes += bucket_bytes * item.histogram->bucket_count();
+  for (const LabelId id : item.series->labels()) {
+    const Label label = store.pool().label(id);
+    bytes += 2 * (label.name.size() + label.value.size());
+  }
+  return bytes;
+}
+
+// Looks at a few items, since the series of a scrape are alike. A point of another target than its
+// neighbour usually needs a metric and a resource of its own.
+uint64_t estimate_bytes(const auto& items, const SeriesStore& store) {
+  constexpr size_t looks_max = 256;
   constexpr uint64_t resource_bytes = 2 << 10;
   uint64_t bytes = 0;
   size_t looks = 0;
   for (size_t i = 1; i < items.size(); i += 1 + items.size() / looks_max, ++looks) {
-    bytes += point_bytes;
-    if constexpr (requires { items[i].histogram; })
-      bytes += bucket_bytes * items[i].histogram->bucket_count();
-    for (const Label& label : store.labels_of(*items[i].series))
-      bytes += 2 * (label.name.size() + label.value.size());
+    bytes += bytes_of_point(items[i], store);
     if (target_of(*items[i].series, store) != target_of(*items[i - 1].series, store))
       bytes += resource_bytes;
   }
   return looks == 0 ? 0 : bytes / looks * items.size();
 }
 
+// Divides a piece that is still too large, because a series has many samples or long labels.
+class PieceCutter {
+ public:
+  PieceCutter(const MetricBatch& batch, const SeriesStore& store, uint64_t bytes)
+      : batch_(batch), store_(store), bytes_(bytes) {}
+
+  void add_cut(BatchPiece whole, std::vector<BatchPiece>& pieces) {
+    uint64_t bytes = 0;
+    for_each_sample(whole, [&](const auto& each) { bytes += bytes_of_point(each, store_); });
+    if (bytes / 2 <= bytes_) return pieces.push_back(std::move(whole));
+    const std::vector<Key> cuts = find_cuts(whole);
+    const size_t first = pieces.size();
+    pieces.resize(first + cuts.size() + 1);
+    const auto piece_of = [&](const Series* series, int64_t time_ms) -> BatchPiece& {
+      return pieces[first +
+                    (std::ranges::upper_bound(cuts, key_of(series, time_ms)) - cuts.begin())];
+    };
+    for (const uint32_t i : whole.samples)
+      piece_of(batch_.samples[i].series, batch_.samples[i].timestamp_ms).samples.push_back(i);
+    for (const uint32_t i : whole.histograms) {
+      const HistogramSample& each = batch_.histograms[i];
+      piece_of(each.series, each.timestamp_ms).histograms.push_back(i);
+    }
+    for (const uint32_t i : whole.created) {
+      const CreatedTimestamp& each = batch_.created[i];
+      piece_of(each.series, each.sample_timestamp_ms).created.push_back(i);
+    }
+    if (whole.exemplars.empty()) return;
+    // An exemplar goes to the last point of its series, as in a batch that stays whole.
+    std::unordered_map<const Series*, int64_t> last_ms;
+    for_each_sample(whole, [&](const auto& each) { last_ms[each.series] = each.timestamp_ms; });
+    for (const uint32_t i : whole.exemplars) {
+      const Series* const series = batch_.exemplars[i].series;
+      piece_of(series, last_ms[series]).exemplars.push_back(i);
+    }
+  }
+
+ private:
+  // The samples of a point have the same key. In this order, a series never goes back in time.
+  struct Key {
+    uint64_t family = 0;
+    int64_t time_ms = 0;
+    uint64_t point = 0;
+    auto operator<=>(const Key&) const = default;
+  };
+
+  void for_each_sample(const BatchPiece& piece, const auto& visit) const {
+    for (const uint32_t i : piece.samples) visit(batch_.samples[i]);
+    for (const uint32_t i : piece.histograms) visit(batch_.histograms[i]);
+  }
+
+  Key key_of(const Series* series, int64_t time_ms) {
+    if (std::exchange(last_series_, series) != series) {
+      const std::string_view family = family_name(store_.label(*series, metric_name_label));
+      last_key_ = {.family = std::hash<std::string_view>()(family),
+                   .point = hash_of_point(*series, store_)};
+    }
+    last_key_.time_ms = has_several_times_ ? time_ms : 0;
+    return last_key_;
+  }
+
+  // Returns the keys with which further pieces begin. A metric stays whole if it can.
+  std::vector<Key> find_cuts(const BatchPiece& whole) {
+    std::vector<std::pair<Key, uint64_t>> points;
+    points.reserve(whole.samples.size() + whole.histograms.size());
+    std::unordered_map<uint64_t, uint64_t> family_bytes;
+    for_each_sample(whole, [&](const auto& each) {
+      const auto& [key, bytes] =
+          points.emplace_back(key_of(each.series, each.timestamp_ms), bytes_of_point(each, store_));
+      family_bytes[key.family] += bytes;
+    });
+    std::ranges::sort(points);
+    std::vector<Key> cuts;
+    uint64_t filled = points.front().second;
+    for (size_t i = 1; i < points.size(); filled += points[i++].second) {
+      const Key& key = points[i].first;
+      const Key& before = points[i - 1].first;
+      const uint64_t of_family = family_bytes[key.family];
+      const bool is_cut = key.family != before.family
+                              ? filled + of_family > bytes_
+                              : key != before && of_family / 2 > bytes_ && filled >= bytes_;
+      if (!is_cut) continue;
+      cuts.push_back(key);
+      filled = 0;
+    }
+    return cuts;
+  }
+
+  const MetricBatch& batch_;
+  const SeriesStore& store_;
+  const uint64_t bytes_;
+  const bool has_several_times_ = may_have_several_times();
+  const Series* last_series_ = nullptr;  // The samples of a series come in a row.
+  Key last_key_;
+};
+
 }  // namespace
+
+uint64_t bytes_of_points(const MetricBatch& batch, const SeriesStore& store) {
+  uint64_t bytes = 0;
+  for (const Sample& each : batch.samples) bytes += bytes_of_point(each, store);
+  for (const HistogramSample& each : batch.histograms) bytes += bytes_of_point(each, store);
+  return bytes;
+}
 
 size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStore& store) {
   constexpr uint64_t sample_bytes_min = 512;
@@ -106,10 +220,12 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
     range.first = count - range.count;
   }
   std::vector<BatchPiece> pieces(count);
+  std::pair<const Series*, size_t> last;  // The samples of a pushed series come in a row.
   const auto piece_of = [&](const Series* series) -> BatchPiece& {
+    if (std::exchange(last.first, series) == series) return pieces[last.second];
     const PieceRange& range = ranges.at(family_name(name_of(series)));
-    return pieces[range.first +
-                  (range.count > 1 ? hash_of_point(*series, store) % range.count : 0)];
+    last.second = range.first + (range.count > 1 ? hash_of_point(*series, store) % range.count : 0);
+    return pieces[last.second];
   };
   Origins origins;
   for (uint32_t i = 0; i < batch.samples.size(); ++i) {
@@ -123,13 +239,20 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
       piece_of(each.series).samples.push_back(i);
     }
   }
-  for (uint32_t i = 0; i < batch.histograms.size(); ++i)
-    piece_of(batch.histograms[i].series).histograms.push_back(i);
-  std::erase_if(pieces, [](const BatchPiece& piece) {
-    return piece.samples.empty() && piece.histograms.empty();
-  });
-  for (BatchPiece& piece : pieces) add_origins(origins, batch, store, piece);
-  return pieces;
+  const auto add_positions = [&](const auto& items, auto list) {
+    for (uint32_t i = 0; i < items.size(); ++i)
+      if (ranges.contains(family_name(name_of(items[i].series))))
+        (piece_of(items[i].series).*list).push_back(i);
+  };
+  add_positions(batch.histograms, &BatchPiece::histograms);
+  add_positions(batch.exemplars, &BatchPiece::exemplars);
+  add_positions(batch.created, &BatchPiece::created);
+  std::vector<BatchPiece> cut;
+  PieceCutter cutter(batch, store, sizes.bytes);
+  for (BatchPiece& piece : pieces)
+    if (!piece.samples.empty() || !piece.histograms.empty()) cutter.add_cut(std::move(piece), cut);
+  for (BatchPiece& piece : cut) add_origins(origins, batch, store, piece);
+  return cut;
 }
 
 }  // namespace alloy::otelcol::receiver_prometheus

@@ -1,4 +1,4 @@
-// Divides a scrape that is too large to be converted at once.
+// Divides a scrape or a push that is too large to be converted at once.
 #pragma once
 
 #include <vector>
@@ -12,6 +12,8 @@ namespace alloy::otelcol::receiver_prometheus {
 struct BatchPiece {
   std::vector<uint32_t> samples;
   std::vector<uint32_t> histograms;
+  std::vector<uint32_t> exemplars;
+  std::vector<uint32_t> created;
 };
 
 template <class Item>
@@ -22,6 +24,10 @@ std::vector<Item> items_at(std::span<const Item> items, std::span<const uint32_t
   return chosen;
 }
 
+// Returns about what the points of the batch take while they are converted. Each has a copy of its
+// labels, so this can be thousands of times the size of a request.
+uint64_t bytes_of_points(const MetricBatch& batch, const SeriesStore& store);
+
 // Returns how many samples like those of the batch take about `bytes` while they are converted.
 size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStore& store);
 
@@ -31,6 +37,8 @@ enum class ScopeInfo : unsigned char { describes_scope, is_metric };
 struct PieceSizes {
   size_t samples = 0;
   size_t whole_metric_max = 0;  // Processors may add up the points of a metric.
+  // A piece whose points take more than twice this much is divided further, also by time.
+  uint64_t bytes = UINT64_MAX;
 };
 
 // A point always stays whole, and each piece describes its resources.

@@ -140,7 +140,7 @@ Result<Families::Place> Families::place_of(const Series& series) {
   // A source may name each text once for all series, but here each point has its own.
   size_t bytes = 0;
   for (const Label& label : labels) bytes += label.name.size() + label.value.size();
-  if (!budget_.add_written(bytes)) TRY(budget_.check());
+  if (!budget_.add_bytes(bytes)) TRY(budget_.check());
   TargetKey key{value_of(labels, "job"), value_of(labels, "instance")};
   if (scraped_ != nullptr) {
     if (key.job.empty()) key.job = scraped_->job;

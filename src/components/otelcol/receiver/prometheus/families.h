@@ -88,6 +88,11 @@ inline bool describes_origin(std::string_view name) {
   return name == "target_info" || name == "otel_scope_info";
 }
 
+// A sender that catches up brings several samples of a series. In a scrape, that is a mistake.
+inline bool may_have_several_times() {
+  return current_batch_facts().is_aggregated || current_batch_facts().previous_push_ms != nullptr;
+}
+
 class Families {
  public:
   // `scraped` is the target that the samples come from, or null. Without `rules`, those of Grafana
@@ -132,9 +137,7 @@ class Families {
   const BatchTarget* const scraped_;
   const CollectorRules* const rules_;
   const bool is_aggregated_ = current_batch_facts().is_aggregated;
-  // A sender that catches up brings several samples of a series. In a scrape, that is a mistake.
-  const bool has_several_times_ =
-      is_aggregated_ || current_batch_facts().previous_push_ms != nullptr;
+  const bool has_several_times_ = may_have_several_times();
   std::map<std::pair<const Series*, int64_t>, int64_t> created_;  // The key has the time then.
   // The start times of aggregated samples, by their series and time.
   std::map<std::pair<const Series*, int64_t>, int64_t> starts_;

@@ -88,14 +88,18 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   // next attempt is divided.
   PieceSizes piece_sizes(const MetricBatch& batch) const {
     if (memory_ == nullptr || memory_->limit() == 0) return {SIZE_MAX, SIZE_MAX};
-    const auto samples_for = [&](uint64_t memory_bytes) {
+    const auto bytes_for = [](uint64_t memory_bytes) {
       constexpr uint64_t bytes_min = 5'120'000;
-      return samples_within(std::max(memory_bytes / 8, bytes_min), batch, store_);
+      return std::max(memory_bytes / 8, bytes_min);
+    };
+    const auto samples_for = [&](uint64_t memory_bytes) {
+      return samples_within(bytes_for(memory_bytes), batch, store_);
     };
     const size_t whole_max = samples_for(memory_->limit());
     const bool is_small = (batch.samples.size() + batch.histograms.size()) / 2 <= whole_max;
     return {.samples = batch.delivery ? whole_max : samples_for(memory_->room()),
-            .whole_metric_max = is_small ? SIZE_MAX : whole_max};
+            .whole_metric_max = is_small ? SIZE_MAX : whole_max,
+            .bytes = bytes_for(memory_->limit())};
   }
 
   Result<> take(const MetricBatch& batch) override {
@@ -108,18 +112,27 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       }
     }
     const PieceSizes sizes = piece_sizes(batch);
-    if ((batch.samples.size() + batch.histograms.size()) / 2 <= sizes.samples)
-      return convert(batch);
+    if ((batch.samples.size() + batch.histograms.size()) / 2 <= sizes.samples) {
+      const uint64_t bytes = sizes.bytes == UINT64_MAX ? 0 : bytes_of_points(batch, store_);
+      if (bytes / 2 <= sizes.bytes) return convert(batch, bytes, batch.samples);
+    }
     Result<> first_error;
     size_t number = 0;
-    for (const BatchPiece& piece : divide(batch, store_, sizes, scope_info)) {
+    const std::vector<BatchPiece> pieces = divide(batch, store_, sizes, scope_info);
+    for (const BatchPiece& piece : pieces) {
       Result<> taken = pass_part(batch.delivery, {this, number++}, [&] {
         const auto samples = items_at(batch.samples, piece.samples);
         const auto histograms = items_at(batch.histograms, piece.histograms);
+        const auto exemplars = items_at(batch.exemplars, piece.exemplars);
+        const auto created = items_at(batch.created, piece.created);
         MetricBatch part = batch;
         part.samples = samples;
         part.histograms = histograms;
-        return convert(part);
+        part.exemplars = exemplars;
+        part.created = created;
+        // A series that has ended in one piece may go on in the next.
+        return convert(part, bytes_of_points(part, store_),
+                       &piece == &pieces.back() ? batch.samples : std::span<const Sample>());
       });
       // A client sends the rest again, but a scrape doesn't.
       if (!taken && batch.delivery && taken.error().kind() != ErrorKind::invalid) return taken;
@@ -128,7 +141,14 @@ class Converter final : public ExportedReceiver<MetricBatch>,
     return first_error;
   }
 
-  Result<> convert(const MetricBatch& batch) {
+  // Afterwards, the metadata of the series that have a staleness marker in `finished` is forgotten.
+  Result<> convert(const MetricBatch& batch, uint64_t point_bytes,
+                   std::span<const Sample> finished) {
+    // Requests get memory by their size, so those that grow much mustn't do so side by side.
+    constexpr size_t usual_sample_bytes = 128;
+    const Offer offer(
+        {.batch_bytes = (batch.samples.size() + batch.histograms.size()) * usual_sample_bytes});
+    if (point_bytes > Offer::bytes_without_turn()) Offer::wait_for_turn();
     // A scrape doesn't come again. An aggregation counts its own refused results.
     const bool is_last_chance = !batch.delivery && !current_batch_facts().is_aggregated;
     Written written;
@@ -144,7 +164,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       too_wide_.add(static_cast<double>(families.too_wide()));
       written = write_telemetry(families, version_);
       without_count_.add(static_cast<double>(written.without_count));
-      for (const Sample& sample : batch.samples) {
+      for (const Sample& sample : finished) {
         if (is_stale_marker(sample.value)) known_.forget(*sample.series);
       }
     }

@@ -28,6 +28,7 @@ struct Fixture {
   std::vector<SeriesMetadata> metadata;
   std::vector<Exemplar> exemplars;
   std::vector<HistogramSample> histograms;
+  std::vector<CreatedTimestamp> created;
 
   explicit Fixture(MemoryBudget* memory = nullptr) {
     if (memory != nullptr) receiver.services().add(*memory);
@@ -60,7 +61,7 @@ struct Fixture {
     const auto result = handle->target()->receive({.samples = samples,
                                                    .histograms = histograms,
                                                    .exemplars = exemplars,
-                                                   .created = {},
+                                                   .created = created,
                                                    .metadata = metadata,
                                                    .delivery = std::move(delivery)});
     samples.clear();
@@ -115,6 +116,54 @@ TEST_CASE("all samples of a pushed series become points") {
   const BatchTargetScope pushed(nullptr, nullptr, facts);
   REQUIRE(f.send());
   CHECK(f.consumer->items() == 2);
+}
+
+TEST_CASE("a pushed histogram with long labels goes on in pieces, whole and in order") {
+  MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
+  Fixture f(&memory);
+  const std::string text(20'000, 'x');
+  f.add("l_bucket", 1, {{"a", text}, {"le", "+Inf"}}, FamilyType::histogram);
+  f.add("l_count", 1, {{"a", text}}, FamilyType::histogram);
+  f.exemplars.push_back({.series = f.samples.front().series, .labels = {}, .value = 0.25});
+  constexpr int64_t times = 200;
+  for (const Sample& first : std::exchange(f.samples, {})) {
+    f.samples.push_back({first.series, 1, stale_marker()});
+    for (int64_t time_ms = 2; time_ms <= times; ++time_ms) {
+      f.samples.push_back({first.series, time_ms, 1});
+      f.created.push_back({first.series, time_ms - 1, time_ms});
+    }
+  }
+  const BatchFacts::PreviousTime previous = [](const Series&) { return INT64_MIN; };
+  const BatchFacts facts{.previous_push_ms = &previous};
+  const BatchTargetScope pushed(nullptr, nullptr, facts);
+  REQUIRE(f.send());
+  CHECK(f.consumer->items() == times);
+  const std::vector<std::string> batches = f.consumer->take();
+  CHECK(batches.size() > 2);
+  std::string all;
+  for (const std::string& batch : batches) all += batch;
+  size_t place = 0;
+  for (int64_t time_ms = 2; time_ms <= times; ++time_ms) {
+    place = all.find(
+        fmt::format(R"("startTimeUnixNano":"{}000000","timeUnixNano":"{}000000","count":"1")",
+                    time_ms - 1, time_ms),
+        place);
+    REQUIRE(place != std::string::npos);
+  }
+  CHECK(all.find("exemplars") != std::string::npos);
+  CHECK(all.find("exemplars") > place);
+}
+
+TEST_CASE("metrics that fit into a piece stay whole, however long their labels are") {
+  Fixture f;
+  const std::string text(1000, 'x');
+  for (int i = 0; i < 100; ++i)
+    f.add(fmt::format("m{}", i % 10), 1, {{"a", text}, {"pod", std::to_string(i)}});
+  const auto pieces = receiver_prometheus::divide(
+      {.samples = f.samples}, f.store, {.samples = 100, .whole_metric_max = 100, .bytes = 15'000},
+      receiver_prometheus::ScopeInfo::describes_scope);
+  CHECK(pieces.size() == 10);
+  for (const auto& piece : pieces) CHECK(piece.samples.size() == 10);
 }
 
 TEST_CASE("a scrape that the next component refuses is counted as lost") {
