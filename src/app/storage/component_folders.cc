@@ -130,12 +130,21 @@ Result<> remove_queues_elsewhere(const std::string& path) {
   return problem ? fail(fmt::format("read {}: {}", path, problem.message())) : Result<>();
 }
 
+Result<> remove_folder(const std::string& path) {
+  // A running program may put its mark into each folder of a component that it finds meanwhile.
+  constexpr int attempts_max = 10;
+  std::error_code problem;
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    fs::remove_all(path, problem);
+    if (problem != std::errc::directory_not_empty) break;
+  }
+  return problem ? fail(fmt::format("remove {}: {}", path, problem.message())) : Result<>();
+}
+
 Result<> remove_component_folder(const std::string& storage_path, const std::string& folder) {
   const fs::path storage = storage_path;
+  TRY(remove_folder(storage / folder));
   std::error_code problem;
-  fs::remove_all(storage / folder, problem);
-  if (problem)
-    return fail(fmt::format("remove {}: {}", (storage / folder).string(), problem.message()));
   for (fs::path module = fs::path(folder).parent_path(); !module.empty();
        module = module.parent_path()) {
     if (!fs::remove(storage / module, problem)) break;

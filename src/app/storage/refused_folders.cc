@@ -1,10 +1,10 @@
 #include "app/storage/refused_folders.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <map>
 #include <tuple>
 
+#include "app/storage/component_folders.h"
 #include "components/shared/outgoing/storage/queue_store.h"
 
 namespace alloy::app {
@@ -57,10 +57,9 @@ Result<> queue_refused(const std::string& folder, const std::string& component_f
   for (const auto& [name, store] : stores)
     for (const auto& log : store.logs()) is_whole &= log->sync().has_value();
   stores.clear();
-  std::error_code problem;
-  std::filesystem::remove_all(is_whole ? folder : component_folder, problem);
+  const Result<> removed = remove_folder(is_whole ? folder : component_folder);
   if (!is_whole) return fail("the disk has no room for a copy of the requests in " + folder);
-  return problem ? fail("remove " + folder + ": " + problem.message()) : Result<>();
+  return removed;
 }
 
 }  // namespace alloy::app
