@@ -68,6 +68,7 @@ class Forwarder final {
   void note_lost(uint64_t number);
   Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);
+  Task<> await_next_offer(Duration pause, StopToken stop);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
   bool read_held(uint64_t number, Attempt& attempt, LogBatchBuilder& lines);
   void keep_harmful(uint64_t number, const Attempt& attempt, std::string bytes);
