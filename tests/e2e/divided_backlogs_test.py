@@ -216,7 +216,8 @@ class Accounts(Backlogs):
         self.reload(config("ann"))
         self.assertEqual(self.flow("lost_total"), 0)
         self.reload(config("bob"))
-        self.assertEqual(self.flow("lost_total", "_removed"), 2 * ITEMS)
+        # An endpoint that hasn't failed yet gets a last chance first.
+        eventually(lambda: self.flow("lost_total", "_removed") == 2 * ITEMS, what="both backlogs to be counted")
         self.restart(config("ann"))
         self.check_arrivals({"lines": lines.acknowledged, "points": points.acknowledged})
 
