@@ -20,7 +20,7 @@
 #include "components/prometheus/aggregate/neighbours.h"
 #include "components/prometheus/aggregate/passed_series.h"
 #include "components/prometheus/aggregate/results.h"
-#include "components/prometheus/aggregate/rule_views.h"
+#include "components/prometheus/aggregate/rules/rule_views.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/batch_target.h"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/text.h"
-#include "components/prometheus/aggregate/rule.h"
+#include "components/prometheus/aggregate/rules/rule.h"
 
 namespace alloy::prometheus::aggregate {
 

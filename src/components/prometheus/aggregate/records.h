@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "components/prometheus/aggregate/progress.h"
-#include "components/prometheus/aggregate/rule.h"
+#include "components/prometheus/aggregate/rules/rule.h"
 
 namespace alloy::prometheus::aggregate {
 

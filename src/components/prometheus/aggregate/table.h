@@ -13,7 +13,7 @@
 
 #include "components/prometheus/aggregate/gathering.h"
 #include "components/prometheus/aggregate/replica_choice.h"
-#include "components/prometheus/aggregate/rule_index.h"
+#include "components/prometheus/aggregate/rules/rule_index.h"
 #include "signals/id_table.h"
 
 namespace alloy::prometheus::aggregate {

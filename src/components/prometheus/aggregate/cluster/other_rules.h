@@ -7,7 +7,7 @@
 
 #include <map>
 
-#include "components/prometheus/aggregate/rule.h"
+#include "components/prometheus/aggregate/rules/rule.h"
 #include "services/cluster/member_descriptions.h"
 
 namespace alloy::prometheus::aggregate {

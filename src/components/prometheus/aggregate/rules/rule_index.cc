@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/rule_index.h"
+#include "components/prometheus/aggregate/rules/rule_index.h"
 
 #include <algorithm>
 #include <optional>

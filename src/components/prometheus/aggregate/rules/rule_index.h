@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "components/prometheus/aggregate/rule.h"
+#include "components/prometheus/aggregate/rules/rule.h"
 
 namespace alloy::prometheus::aggregate {
 

@@ -1,5 +1,5 @@
 // The index finds what trying all rules in their order would, and tries few of them.
-#include "components/prometheus/aggregate/rule_index.h"
+#include "components/prometheus/aggregate/rules/rule_index.h"
 
 #include <random>
 #include <set>

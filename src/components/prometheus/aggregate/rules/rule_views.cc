@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/rule_views.h"
+#include "components/prometheus/aggregate/rules/rule_views.h"
 
 #include <algorithm>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "components/prometheus/aggregate/rule.h"
+#include "components/prometheus/aggregate/rules/rule.h"
 
 #include <algorithm>
 #include <array>
