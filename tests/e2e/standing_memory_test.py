@@ -104,7 +104,8 @@ class StandingMemory(Story):
         group = {"targets": [f"h{i}:80" for i in range(100_000)], "labels": {f"__meta_tag_l{i}": f"value-{i}" for i in range(20)}}
         server = self.enter(Page(json.dumps([group]), "application/json"))
         alloy = self.start(f'discovery.http "h" {{ url = "http://{server.address}" }}\ndiscovery.relabel "r" {{\n'
-                           'targets = discovery.http.h.targets\nrule {\naction = "labelmap"\nregex = "__meta_tag_(.*)"\n}\n}\n')
+                           'targets = discovery.http.h.targets\nrule {\naction = "labelmap"\nregex = "__meta_tag_(.*)"\n'
+                           'replacement = "%s_$1"\n}\n}\n' % ("n" * 50))
         eventually(lambda: "don't fit below the memory limit" in alloy.log(), 60, "the refusal")
         self.check_peak(alloy)
 
@@ -118,23 +119,42 @@ class StandingMemory(Story):
         self.assertIn("parsing: the work takes more than", alloy.reload(module.read_text())[1])
         self.check_peak(alloy)
 
-    def test_a_push_whose_samples_repeat_a_long_label_is_refused_for_good(self):
+    def test_pushes_whose_samples_repeat_a_long_label_fit_side_by_side(self):
         port = free_port()
         alloy = self.start(PUSHED % port)
         eventually(lambda: is_listening("tcp", port))
         labels = pair(b"__name__", b"m") + pair(b"a", b"x" * 60_000) + pair(b"instance", b"i") + pair(b"job", b"j")
-        for count, status in ((100, 204), (2_000, 413)):
-            samples = b"".join(field(2, b"\x10" + varint(1_000 + i)) for i in range(count))
-            body = snappy(field(1, labels + samples))
-            self.assertEqual(post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"}), status)
+        body = snappy(field(1, labels + b"".join(field(2, b"\x10" + varint(1_000 + i)) for i in range(1_500))))
+        push = lambda _: post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"})
+        self.assertEqual(together(3, push), [204] * 3)
+        self.assertEqual(alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total"), 3 * 1_500)
         self.check_peak(alloy)
+
+    def test_a_push_that_is_too_large_for_the_next_component_is_refused_for_good(self):
+        port = free_port()
+        self.enter(Alloy(self.folder, PUSHED % port, ["--stability.level=experimental"], wrap=["env", "GOMEMLIMIT=off"]))
+        eventually(lambda: is_listening("tcp", port))
+        labels = pair(b"__name__", b"m") + pair(b"a", b"x" * 4_000) + pair(b"instance", b"i") + pair(b"job", b"j")
+        body = snappy(field(1, labels + b"".join(field(2, b"\x10" + varint(1_000 + i)) for i in range(80_000))))
+        self.assertEqual(post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"}), 413)
 
     def test_the_parts_of_a_batch_repeat_their_resource_only_within_the_limit(self):
         port = free_port()
         alloy = self.start(SPLIT % port)
         eventually(lambda: is_listening("tcp", port))
         resource = field(1, field(1, field(1, b"a") + field(2, field(1, b"x" * 1_500_000))))
-        self.assertEqual(post(port, "/v1/logs", field(1, resource + field(2, field(2, b"") * 3_000))), 200)
+        self.assertEqual(post(port, "/v1/logs", field(1, resource + field(2, field(2, b"") * 800))), 200)
+        eventually(lambda: alloy.metric_sum("alloy_batch_passed_log_records_total") == 800)
+        self.assertEqual(alloy.metric_sum("otelcol_processor_batch_batch_send_size_count"), 80)
+        self.check_peak(alloy)
+
+    def test_the_targets_of_a_group_share_its_labels(self):
+        group = {"targets": [f"h{i}:80" for i in range(40_000)], "labels": {"a": "x" * 2_500}}
+        server = self.enter(Page(json.dumps([group]), "application/json"))
+        alloy = self.start(f'discovery.http "h" {{\nurl = "http://{server.address}"\nrefresh_interval = "1s"\n}}\n')
+        # The second list is made beside the first.
+        eventually(lambda: alloy.metric_sum("prometheus_sd_refresh_duration_histogram_seconds_count")
+                   - alloy.metric_sum("prometheus_sd_http_failures_total") >= 2)
         self.check_peak(alloy)
 
     def test_a_long_line_does_not_raise_the_ceiling_of_its_stages(self):

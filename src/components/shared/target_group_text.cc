@@ -15,7 +15,7 @@ namespace {
 
 // The addresses and labels of one group, before they are converted to targets.
 struct GroupText {
-  std::vector<std::string> targets;
+  std::vector<std::string_view> targets;  // The parsed document owns their texts.
   std::map<std::string, std::string> labels;
 };
 
@@ -33,10 +33,14 @@ TargetGroup build(const GroupText& text, GroupOrigin origin, size_t index, Targe
   common.push_back({origin.label, origin.value});
   TargetGroup group{.source = fmt::format("{}:{}", origin.value, index), .targets = {}};
   group.targets.reserve(text.targets.size());
-  for (const std::string& address : text.targets) {
+  for (const std::string_view address : text.targets) {
     builder.reset(common);
     builder.put("__address__", address);
-    group.targets.push_back(builder.build());
+    Target target = builder.build();
+    // The labels of a group are in memory once, and not once for each of its targets.
+    if (!target.empty() && !group.targets.empty())
+      target = group.targets.front().changed_to(builder.labels());
+    group.targets.push_back(std::move(target));
   }
   return group;
 }
@@ -70,8 +74,7 @@ Result<GroupText> read_json_group(JsonNode node) {
   GroupText group;
   for (const auto& [name, member] : node.members()) {
     if (net::equals_ignoring_case(name, "targets")) {
-      group.targets.clear();
-      for (const std::string_view target : member.texts()) group.targets.emplace_back(target);
+      group.targets = member.texts();
     } else if (net::equals_ignoring_case(name, "labels")) {
       group.labels.clear();
       for (const auto& [label, value] : member.members())
@@ -141,8 +144,8 @@ Result<GroupText> read_yaml_group(const YamlNode& node) {
     if (!targets->is_list())
       return fail(fmt::format("line {}: a list of targets is expected", targets->line));
     for (const YamlNode& target : targets->items) {
-      TRY(auto text, yaml_text(target));
-      group.targets.push_back(std::move(text));
+      TRY(yaml_text(target));
+      group.targets.push_back(target.text);
     }
   }
   if (const YamlNode* labels = node.find("labels"); labels != nullptr && !labels->is_null()) {
