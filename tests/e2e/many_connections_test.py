@@ -101,6 +101,9 @@ class ManyConnections(Story):
     def test_the_backlogs_of_many_containers_arrive_although_they_fill_the_memory(self):
         self.read_containers(250, 1000, "48MiB")
 
+    def test_the_containers_of_a_node_are_read_although_the_program_alone_fills_the_memory(self):
+        self.read_containers(100, 1, "8MiB")
+
     def test_the_readers_of_containers_keep_no_buffers_after_their_backlogs(self):
         alloy = self.read_containers(200, 3000, "off")
         eventually(lambda: alloy.metric_sum("go_memstats_heap_inuse_bytes") < 32 * MIB, what="the memory to be freed")

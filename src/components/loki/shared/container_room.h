@@ -1,17 +1,15 @@
-// Decides which containers a component reads. If memory has no room for all, they take turns, and
-// their engine or kubelet keeps the lines meanwhile.
+// Decides how many containers a component reads at once. The others wait for memory, while their
+// engine or kubelet keeps the lines.
 #pragma once
 
 #include <atomic>
 #include <functional>
 #include <map>
-#include <set>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "base/memory/target_room.h"
 #include "component/component.h"
-#include "components/loki/shared/forwarder.h"
 
 namespace alloy::loki {
 
@@ -22,46 +20,38 @@ class ContainerRoom {
     std::function<void()> count_gap;
     std::function<void(std::string problem)> set_problem;  // An empty text ends the problem.
   };
-  ContainerRoom(const Options& options, const Forwarder& forwarder, Reports reports)
-      : clock_(options.clock),
-        logger_(options.logger),
-        forwarder_(forwarder),
-        reports_(std::move(reports)) {}
+  ContainerRoom(const Options& options, Reports reports)
+      : clock_(options.clock), logger_(options.logger), reports_(std::move(reports)) {
+    room_.keep_places(containers_of_node);
+  }
 
-  // Waits until the targets have changed, or containers that wait can get a reader. Returns false
-  // at a stop.
+  // Begins a pass over the wanted containers that have no reader. `present` others have one.
+  void begin(size_t present);
+  // Returns since when the container has been wanted, or nothing if it has to wait.
+  std::optional<SteadyTime> admit(const std::string& container);
+  // Counts the containers that have gone while they waited, except for those that `is_read`.
+  void end(const std::function<bool(const std::string& container)>& is_read);
+  // Waits until the targets have changed or there is room for a pass. Returns false at a stop.
   Task<bool> await_pass(Event* changed, StopToken stop);
-  // Tells whether the container's turn is over, so that its reader has to end before admit().
-  bool gives_way(const std::string& container) const { return giving_way_.contains(container); }
-  // Returns those of the `unread` containers that get a reader, and since when each is wanted.
-  // `present` others have one. A container that has gone while it waited counts as a gap, unless
-  // it `is_read`.
-  std::multimap<std::string, SteadyTime> admit(
-      std::multiset<std::string> unread, size_t present,
-      const std::function<bool(const std::string& container)>& is_read);
   // Tells whether containers wait. Any thread may ask.
   bool is_short() const { return reported_ > 0; }
 
  private:
   static constexpr size_t reader_bytes = 48 << 10;
-  struct Container {
-    std::string id;
-    SteadyTime wanted_since;
+  // A node has up to 110 pods by default. Their logs are worth more than the memory of their
+  // readers, and under a small limit the program's own code could keep them out for good.
+  static constexpr size_t containers_of_node = 256;
+  struct Waiting {
+    SteadyTime since;
+    SteadyTime last_wanted;
   };
-
-  void end_turns();
-  void report(size_t gone);
 
   Clock& clock_;
   const Logger logger_;
-  const Forwarder& forwarder_;
   const Reports reports_;
   TargetRoom room_{reader_bytes};
-  // In both lists, the first has been there for the longest time.
-  std::vector<Container> waiting_;
-  std::vector<Container> reading_;
-  std::set<std::string> giving_way_;
-  SteadyTime next_turn_;
+  std::map<std::string, Waiting> waiting_;
+  SteadyTime pass_began_;
   size_t present_ = 0;
   std::atomic<size_t> reported_ = 0;
 };

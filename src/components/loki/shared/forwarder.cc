@@ -164,12 +164,6 @@ bool Forwarder::hold(Attempt& attempt, std::span<const LogEntry> entries) {
   return false;
 }
 
-Task<> Forwarder::await_next_offer(Duration pause, StopToken stop) {
-  ++pausing_;
-  co_await clock_.sleep(pause, std::move(stop));
-  --pausing_;
-}
-
 Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
                                   std::span<const LogEntry> entries,
                                   [[maybe_unused]] std::shared_ptr<const void> memory,
@@ -236,7 +230,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
       if (origin.kept != nullptr) *origin.kept = std::make_shared<Handover>(std::move(handover));
       co_return result;
     }
-    co_await self->await_next_offer(pause, stop);
+    co_await clock.sleep(pause, stop);
     has_waited = true;
   }
   if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);

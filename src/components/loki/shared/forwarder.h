@@ -3,7 +3,6 @@
 // source continue, or respond to its client.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <set>
 #include <span>
@@ -36,8 +35,6 @@ class Forwarder final {
             const Services& services);
 
   outgoing::SourceRoute& route() { return route_; }
-  // Tells whether a batch waits to be offered again.
-  bool is_held_up() const { return pausing_ > 0; }
 
   // Hands on what an earlier process left, and what receivers lose after they have taken it. Runs
   // as long as the component, which delivers nothing before.
@@ -68,7 +65,6 @@ class Forwarder final {
   void note_lost(uint64_t number);
   Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);
-  Task<> await_next_offer(Duration pause, StopToken stop);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
   bool read_held(uint64_t number, Attempt& attempt, LogBatchBuilder& lines);
   void keep_harmful(uint64_t number, const Attempt& attempt, std::string bytes);
@@ -92,7 +88,6 @@ class Forwarder final {
   std::set<std::string> absent_owners_;
   StopSource begun_;  // It is asked to stop when the batches of an earlier run are taken.
   Event has_lost_;
-  std::atomic<size_t> pausing_ = 0;
   Mutex mutex_;
   std::set<uint64_t> lost_ GUARDED_BY(mutex_);
   // This is absent_owners_ as it was when run() had last passed on all that it could.

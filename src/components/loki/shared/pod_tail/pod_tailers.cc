@@ -107,9 +107,8 @@ PodTailers::PodTailers(const Options& options, std::shared_ptr<Forwarder> forwar
                    },
                    .has_namesake = std::bind_front(&PodTailers::has_namesake, this),
                    .take_over = std::bind_front(&PodTailers::take_over, this)},
-      room_(options, *environment_.forwarder,
-            {.count_gap = [this] { environment_.gaps("memory").add(); },
-             .set_problem = std::bind_front(&kubernetes::ApiHealth::set_own, &health_)}),
+      room_(options, {.count_gap = [this] { environment_.gaps("memory").add(); },
+                      .set_problem = std::bind_front(&kubernetes::ApiHealth::set_own, &health_)}),
       tasks_(options.executor.any()),
       positions_path_(options.data_path + "/positions.yml") {}
 
@@ -177,15 +176,12 @@ Task<> PodTailers::reconcile(StopToken stop) {
   if (stop.stop_requested()) co_return;
   // This must come first, because targets whose labels have changed continue from the old position.
   const auto kept = all_running();
-  std::multiset<std::string> unread;
-  for (const auto& [key, target] : by_key)
-    if (!kept.contains(key)) unread.insert(key.path);
-  auto admitted =
-      room_.admit(std::move(unread), kept.size(), std::bind_front(&PodTailers::is_read, this));
+  room_.begin(kept.size());
   for (const auto& [key, target] : by_key) {
     if (kept.contains(key)) continue;
-    if (const auto place = admitted.extract(key.path)) start(*target, place.mapped(), stop);
+    if (const auto since = room_.admit(key.path)) start(*target, *since, stop);
   }
+  room_.end(std::bind_front(&PodTailers::is_read, this));
   forget_gone(by_key, wanted.elsewhere);
   note_route();
 }
@@ -243,8 +239,7 @@ Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set
   std::vector<Key> ending;
   const auto all = all_running();
   for (const auto& [key, running] : all) {
-    const bool stays = wanted.contains(key) && !room_.gives_way(key.path);
-    if (!restarts_all && stays && !running->is_leaving) continue;
+    if (!restarts_all && wanted.contains(key) && !running->is_leaving) continue;
     if (!restarts_all && !paths.contains(key.path) && !running->has_ended) {
       if (!running->is_leaving.exchange(true)) running->tailer->leave();
       continue;

@@ -165,7 +165,6 @@ class Docker final : public AwaitingComponentWith<Arguments> {
       "Number of pieces that were passed on before their line had ended.");
   StreamRoom room_{options().services.find<MemoryBudget>(), clock()};
   ContainerRoom containers_{options(),
-                            *forwarder_,
                             {.count_gap = [this] { count_gap(options().metrics, "memory"); },
                              .set_problem =
                                  [this](std::string problem) {
@@ -260,7 +259,7 @@ Task<> Docker::reconcile() {
                          !followed->is_over && !followed->tail->is_leaving() &&
                          old.host == arguments->host && old.client == arguments->client &&
                          old.refresh_interval == arguments->refresh_interval && has_same_rules;
-    if (!is_same || containers_.gives_way(id)) ending.push_back(id);
+    if (!is_same) ending.push_back(id);
   }
   for (const std::string& id : ending) find_followed(id)->stop.request_stop();
   std::set<std::string> settled;  // Their logs have been read, or counted as gaps.
@@ -270,17 +269,15 @@ Task<> Docker::reconcile() {
     if (!tail->has_rest()) settled.insert(id);
     forget_target(id);
   }
-  const auto is_read = [this](const std::string& id) { return find_followed(id) != nullptr; };
-  std::multiset<std::string> unread;
-  for (const auto& [id, labels] : wanted)
-    if (!is_read(id)) unread.insert(id);
-  const auto admitted = containers_.admit(std::move(unread), all_followed().size(), is_read);
-  for (const auto& [id, since] : admitted) {
+  containers_.begin(all_followed().size());
+  for (const auto& [id, labels] : wanted) {
+    if (find_followed(id) != nullptr || !containers_.admit(id)) continue;
     // finish_ended() counts the gaps of the targets that the last run has stored.
     const bool has_rest = !settled.contains(id) && targets_->all_of(id).empty();
-    begin(id, wanted.at(id));
+    begin(id, labels);
     if (has_rest) find_followed(id)->tail->expect_rest();
   }
+  containers_.end([this](const std::string& id) { return find_followed(id) != nullptr; });
 }
 
 Task<> Docker::end(std::string id) {
