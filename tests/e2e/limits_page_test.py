@@ -65,6 +65,7 @@ LIMITS = [
     ("labels of all outputs", "components/prometheus/aggregate", "output_label_bytes_max"),
     ("gets from other nodes", "components/prometheus/aggregate", "surplus_inputs_max"),
     ("whose size `prometheus.budget` learns", "components/prometheus/budget", "waiting_parts_per_place"),
+    ("into the intervals of a silence", "components/prometheus/aggregate", "copied_buckets_max"),
     ("wait for each other", "components/prometheus/aggregate", "held_bytes_max gathered_parts_max"),
     ("series that the page *Cost*", "services/cost", "series_table_bytes_max other_table_bytes_max set_labels_max set_bytes_max"),
     ("types that the page *Cost*", "services/cost", "misleading_names_max main_value_bytes_max"),

@@ -387,6 +387,14 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate keeps no more totals than it ca
   }
 }
 
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate leaves room for the buckets of its results") {
+  start();
+  for (int i = 0; i < 30; ++i)
+    scrape("h,pod=a,n=" + std::to_string(i), 8, std::vector<int64_t>(1000, 1));
+  CHECK(harness.metric("alloy_prometheus_aggregate_input_series") > 5);
+  CHECK(harness.metric("alloy_prometheus_aggregate_input_series") < 20);
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate leaves room for the long labels of its results") {
   start();
   Values few;

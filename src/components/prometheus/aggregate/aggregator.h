@@ -259,7 +259,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // of each result are written into the state, into a writer's record and into its request.
   size_t closing_bytes() const REQUIRES(mutex_) {
     return table_.inputs_count() * closing_bytes_per_input + table_.groups_count() * 640 +
-           table_.label_bytes() * 3 + table_.output_bytes();
+           table_.label_bytes() * 3 + table_.output_bytes() + table_.bucket_bytes();
   }
   void note_size() REQUIRES(mutex_);
   bool can_close(size_t freed_bytes = 0) REQUIRES(mutex_) {

@@ -37,6 +37,7 @@ struct Buckets {
   Buckets emptied() const;
 
   bool is_valid() const;
+  size_t size() const { return positive.size() + negative.size() + bounds.size(); }
   bool is_custom() const { return schema == NativeHistogram::custom_buckets_schema; }
 
   bool is_gauge = false;

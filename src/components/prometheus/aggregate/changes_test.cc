@@ -204,6 +204,30 @@ void check_change(const Setup& before, const Setup& after, std::string_view way,
 
 }  // namespace
 
+TEST_CASE("a total stays with an edited rule that selects by a label which it removes") {
+  for (const auto& [match, stays] : {std::pair{R"({pod=~".+"})", true},
+                                     {R"({pod!=""})", true},
+                                     {R"({pod="1"})", true},
+                                     {R"(other{pod="1"})", false},
+                                     {R"({pod="1",zone!="0"})", false}}) {
+    CAPTURE(std::string_view(match));
+    Scene scene;
+    scene.is_chain = false;
+    scene.add_node({{"pod"}});
+    scene.pass(180);
+    const auto edit = [&](size_t position, const RuleArguments& rule) {
+      Aggregator& aggregator = *scene.nodes.front().parts[position].aggregator;
+      aggregator.configure({std::make_shared<const Rule>(Rule::create(rule).value())},
+                           {.forward_to = {scene.backend}});
+      aggregator.meet_neighbours();
+      return aggregator.state();
+    };
+    edit(0, {.match = match, .without = std::vector<std::string>{"pod"}});
+    CHECK(edit(1, {.match = R"(c_total{zone="0"})", .without = std::vector<std::string>{"other"}})
+              .empty() == stays);
+  }
+}
+
 TEST_CASE("each series counts once when its rule is added, removed, edited or moved in any way") {
   const Setup setups[] = {{},          {{"none"}}, {{"pod"}}, {{"pod", "zone"}}, {{"none"}, 1},
                           {{"pod"}, 1}};

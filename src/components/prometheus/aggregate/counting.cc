@@ -452,11 +452,21 @@ void Table::add_value(InputNumber number, InputValues& values) {
 }
 
 void Table::keep_histogram(InputNumber number, const Buckets* histogram) {
+  const Buckets* const former = histogram_of(number);
+  if (former != nullptr) buckets_count_ -= former->size();
   if (histogram != nullptr) {
+    buckets_count_ += histogram->size();
     histograms_[number] = *histogram;
-  } else if (!histograms_.empty()) {
+  } else if (former != nullptr) {
     histograms_.erase(number);
   }
+}
+
+// An input's buckets are saved once. A result has them in its total, its windows and its points.
+size_t Table::bucket_bytes() const {
+  if (histograms_.empty()) return 0;
+  const size_t results = std::min(histograms_.size(), groups_count());
+  return buckets_count_ * 10 + buckets_count_ / histograms_.size() * results * 64;
 }
 
 const Buckets* Table::histogram_of(InputNumber number) const {

@@ -71,6 +71,7 @@ std::vector<Aggregator::Orphan> Aggregator::find_orphans(Loss loss) {
   const MutexLock lock(mutex_);
   const RuleIndex none;
   const RuleIndex& rules = loss == Loss::component ? none : table_.rules();
+  std::optional<RuleIndex> producers;
   std::vector<Orphan> orphans;
   std::vector<uint64_t> staying;
   for (const Group& group : table_.groups()) {
@@ -85,7 +86,8 @@ std::vector<Aggregator::Orphan> Aggregator::find_orphans(Loss loss) {
     const bool has_prefix = std::ranges::any_of(rules.rules(), [&](const RulePointer& rule) {
       return !rule->prefix.empty() && name.starts_with(rule->prefix);
     });
-    orphans.push_back({group.result, group.head, has_prefix || !rules.candidates(labels_).empty()});
+    if (!producers) producers.emplace(rules.rules(), RuleIndex::Purpose::results);
+    orphans.push_back({group.result, group.head, has_prefix || producers->may_produce(labels_)});
   }
   if (!orphans.empty()) std::ranges::sort(staying);
   std::erase_if(orphans, [&](const Orphan& orphan) {

@@ -14,6 +14,9 @@ constexpr int64_t catch_up_factor = 4;
 constexpr int64_t late_max_ms = 15 * 60'000;
 // Parts of whole numbers are multiples of the inverse of this, which doubles add without rounding.
 constexpr double parts_per_count = 1024;
+// If dividing a result's rows into intervals would copy more buckets, each row gives its increase
+// to its last interval, and the time before that gets no point.
+constexpr size_t copied_buckets_max = 65'536;
 
 bool add_buckets(std::unique_ptr<Buckets>& sum, const Buckets& other) {
   if (sum) return sum->add(other);
@@ -45,8 +48,28 @@ void make_room(Progress& progress, int64_t intervals) {
   progress.intervals_bound = present + intervals;
 }
 
-// A window that doesn't fit our intervals is taken over one interval at a time.
-void join_window(Progress& ours, const Window& theirs, const Timing& timing) {
+// Returns how many further buckets it takes to give each interval until this time its own window.
+size_t buckets_to_copy(const Window& row, int64_t until_ms) {
+  if (row.first_ms() > until_ms) return 0;
+  const int64_t copies = row.end_ms <= until_ms ? row.intervals - 1
+                                                : (until_ms - row.first_ms()) / row.interval_ms + 1;
+  size_t buckets = 0;
+  for (const Buckets* one : {row.increase.histogram.get(), row.values.histogram.get()})
+    if (one != nullptr) buckets += one->size();
+  return buckets * static_cast<size_t>(copies);
+}
+
+// A window that doesn't fit our intervals is taken over one interval at a time. `copied_buckets`
+// counts what that takes.
+void join_window(Progress& ours, const Window& theirs, const Timing& timing,
+                 size_t& copied_buckets) {
+  int64_t from_ms = ours.sent_ms + 1;
+  if (theirs.intervals > 1 &&
+      (theirs.interval_ms != timing.interval_ms || theirs.end_ms % timing.interval_ms != 0) &&
+      (copied_buckets += buckets_to_copy(theirs, INT64_MAX)) > copied_buckets_max) {
+    ours.skip_until(theirs.end_ms);
+    from_ms = std::max(from_ms, theirs.end_ms);
+  }
   Amount rest = theirs.increase.copy();
   for (int64_t left = theirs.intervals; left > 0;) {
     const int64_t their_ms = theirs.end_ms - (left - 1) * theirs.interval_ms;
@@ -54,7 +77,7 @@ void join_window(Progress& ours, const Window& theirs, const Timing& timing) {
       rest.take(share_of(1, left--));
       continue;
     }
-    const int64_t end_ms = timing.end_from(std::max(their_ms, ours.sent_ms + 1));
+    const int64_t end_ms = timing.end_from(std::max(their_ms, from_ms));
     const bool fits = end_ms == their_ms && theirs.interval_ms == timing.interval_ms;
     Window& window = ours.window_from(end_ms, fits ? theirs.end_ms : end_ms, timing.interval_ms);
     window.increase.add(rest.take(share_of(window.intervals, left)));
@@ -233,8 +256,16 @@ void Progress::cut_after(int64_t time_ms) {
 }
 
 void Progress::separate_until(int64_t time_ms) {
-  for (size_t i = 0; i < windows.size() && windows[i].first_ms() <= time_ms; ++i)
-    if (windows[i].intervals > 1) cut_after(windows[i].first_ms());
+  size_t copied_buckets = 0;
+  for (const Window& window : windows) copied_buckets += buckets_to_copy(window, time_ms);
+  for (size_t i = 0; i < windows.size() && windows[i].first_ms() <= time_ms; ++i) {
+    if (windows[i].intervals == 1) continue;
+    const bool collapses = copied_buckets > copied_buckets_max;
+    cut_after(collapses ? time_ms : windows[i].first_ms());
+    if (!collapses) continue;
+    windows[i].intervals = 1;
+    skip_until(windows[i].end_ms);
+  }
 }
 
 Amount Progress::take_until(int64_t time_ms) {
@@ -278,7 +309,8 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
   ours.newest_ms = std::max(ours.newest_ms, theirs.newest_ms);
   ours.late.add(theirs.late);
   ours.late_until_ms = std::max(ours.late_until_ms, theirs.late_until_ms);
-  for (const Window& window : theirs.windows) join_window(ours, window, timing);
+  size_t copied_buckets = 0;
+  for (const Window& window : theirs.windows) join_window(ours, window, timing, copied_buckets);
 }
 
 }  // namespace alloy::prometheus::aggregate

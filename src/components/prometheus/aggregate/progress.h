@@ -147,7 +147,8 @@ struct Progress {
   Window& window_at(int64_t end_ms) { return window_from(end_ms, end_ms, 1); }
   // Divides the window that has intervals both until this time and after it.
   void cut_after(int64_t time_ms);
-  // Gives each interval until this time a window of its own.
+  // Gives each interval until this time a window of its own. Rows whose buckets are too many for
+  // that shrink to their last interval instead, and earlier ones get no point.
   void separate_until(int64_t time_ms);
   // Removes the windows until this time, and returns the sum of their increases.
   Amount take_until(int64_t time_ms);

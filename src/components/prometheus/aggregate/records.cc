@@ -46,8 +46,8 @@ enum RecordField : uint8_t {
   results_field,
   type_due_field,
   parting_field,  // It holds the fields of a whole record.
-  // It gives the lengths of the windows with several intervals. For older releases, such a window
-  // is its last interval, and the others get no point.
+  // It gives the time of the first point, and how many intervals each window has. Older releases
+  // take a row for its last interval, so `windows_field` tells them to send no point before that.
   rows_field,
 };
 
@@ -157,6 +157,7 @@ bool read_windows(std::string_view bytes, Record& record) {
 bool read_rows(std::string_view bytes, Record& record) {
   if (!record.progress || record.interval_ms <= 0 || record.interval_ms > time_max_ms) return false;
   ProtobufReader in(bytes);
+  record.progress->first_point_ms = std::max(read_time(in), int64_t{0});
   int64_t before_ms = -1;
   int64_t all = 0;
   for (Window& window : record.progress->windows) {
@@ -350,7 +351,11 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
     protobuf::append_varint_field(record_, newest_field, zigzag(progress.newest_ms));
   field_.clear();
   const int64_t first_point_ms = std::max(progress.first_point_ms, progress.former_until_ms);
-  for (const int64_t time_ms : {progress.began_ms, first_point_ms, progress.late_until_ms})
+  int64_t rows_end_ms = never;
+  for (const Window& window : progress.windows)
+    if (window.intervals > 1) rows_end_ms = window.end_ms;
+  for (const int64_t time_ms :
+       {progress.began_ms, std::max(first_point_ms, rows_end_ms), progress.late_until_ms})
     append_varint(field_, zigzag(time_ms));
   append_varint(field_, progress.must_restart ? 1 : 0);
   write_amount(field_, progress.late.value, progress.late.histogram.get());
@@ -367,9 +372,9 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
   constexpr size_t windows_bytes_max = 4 << 20;
   if (field_.size() > windows_bytes_max) return;
   protobuf::append_bytes_field(record_, windows_field, field_);
-  if (std::ranges::all_of(progress.windows, [](const Window& one) { return one.intervals == 1; }))
-    return;
+  if (rows_end_ms == never) return;
   field_.clear();
+  append_varint(field_, zigzag(first_point_ms));
   for (const Window& window : progress.windows)
     append_varint(field_, static_cast<uint64_t>(window.intervals));
   protobuf::append_bytes_field(record_, rows_field, field_);

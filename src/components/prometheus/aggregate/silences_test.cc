@@ -102,6 +102,59 @@ TEST_CASE("each interval of a silence gets its share, also of a large histogram"
   }
 }
 
+TEST_CASE("another interval doesn't multiply the buckets of a silence, and makes no spike") {
+  for (const std::string_view event : {"reload", "restart", "reload before the return"}) {
+    CAPTURE(event);
+    constexpr uint32_t buckets = 2000;
+    Bench bench(2s);
+    bench.selector = "h";
+    bench.configure();
+    const auto push = [&](int second) {
+      bench.push_histogram("h,pod=a", bench.now_ms(), level_buckets(buckets, second + 1));
+    };
+    bench.pass(41, push);
+    bench.pass(200);
+    if (event != "reload before the return") push(241);
+    const size_t bytes = (bench.disk = bench.aggregator->state()).size();
+    bench.arguments().interval = 4s;
+    event == "restart" ? bench.start() : bench.configure();
+    CHECK(bench.aggregator->state().size() < 2 * bytes);
+    bench.pass(1);
+    bench.pass(20, [&](int second) { push(242 + second); });
+    const History& history = bench.backend->histories.at("h");
+    CHECK(history.size() < 40);
+    CHECK(history.back().time_ms > bench.now_ms() - 10'000);
+    for (const double found : rates_of(history))
+      REQUIRE(found == doctest::Approx(buckets).epsilon(0.01));
+  }
+}
+
+TEST_CASE("a release that knows no rows is told to send no point before their end") {
+  SeriesStore store;
+  const SeriesRef result = sample_text::series_named(store, "c_total");
+  Progress progress;
+  progress.skip_until(1000);
+  progress.spread({200}, {.from_ms = 1000, .to_ms = 201'000, .arrived_ms = 201'000},
+                  {.interval_ms = 1000});
+  RecordWriter writer(store.pool());
+  writer.begin({}, *result, nullptr);
+  writer.add_progress(progress, 201'000);
+  writer.add_windows(progress, 1000, 0);
+  std::string bytes;
+  writer.end(bytes);
+  const auto first_point_ms = [&] {
+    int64_t time_ms = never;
+    REQUIRE(read_records(bytes, [&](const Record& record, std::string_view) {
+      time_ms = record.progress->first_point_ms;
+    }));
+    return time_ms;
+  };
+  CHECK(first_point_ms() == 1000);
+  // The tag of the rows becomes that of an unknown field.
+  bytes.replace(bytes.rfind("\xea\x01"), 2, "\xfa\x7f");
+  CHECK(first_point_ms() == 201'000);
+}
+
 TEST_CASE("the histograms that fill a silence are passed on in pieces") {
   constexpr uint32_t buckets = 2000;
   Bench bench(2s);

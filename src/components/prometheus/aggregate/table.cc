@@ -350,7 +350,7 @@ void Table::give_up(const OwnerTest& is_chosen) {
     // The inputs stay without values. Those of this node's targets still lead to their group.
     for (const InputNumber number : inputs) {
       inputs_[number].reading = {.arrived_s = inputs_[number].reading.arrived_s};
-      histograms_.erase(number);
+      keep_histogram(number, nullptr);
       gathering_.remove(number);
     }
     group.progress = {};
@@ -438,7 +438,7 @@ void Table::remove_input(InputNumber number, uint32_t now_s) {
   --group_of(number).inputs;
   if (inputs_[number].id == group_of(number).own_id) group_of(number).is_own_input = false;
   input_ids_.erase(inputs_[number].id, number);
-  histograms_.erase(number);
+  keep_histogram(number, nullptr);
   if (number < choices_.size()) choices_[number] = {};
   gathering_.set_id(number, 0);
   inputs_[number] = {};

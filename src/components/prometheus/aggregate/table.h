@@ -331,6 +331,8 @@ class Table {
   size_t label_bytes() const { return label_bytes_; }  // Those of all results together.
   // Returns what sending takes for the outputs that results have besides their first one.
   size_t output_bytes() const { return output_bytes_; }
+  // Returns what saving and sending take for the buckets of native histograms.
+  size_t bucket_bytes() const;
 
  private:
   // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
@@ -420,6 +422,7 @@ class Table {
   // The index is a part of the owner key. Keys that share an entry share the latest of their times.
   std::vector<Forgotten> delivered_;
   std::unordered_map<InputNumber, Buckets> histograms_;
+  size_t buckets_count_ = 0;            // Those of all `histograms_` together.
   std::vector<ReplicaChoice> choices_;  // The index is the input. It is empty without replicas.
   Gathering gathering_;
   std::map<Counted, size_t> outcomes_;

@@ -227,21 +227,22 @@ std::map<Demand, std::vector<size_t>> demands_of(std::span<const RulePointer> ru
 
 }  // namespace
 
-RuleIndex::RuleIndex(std::vector<RulePointer> rules) : rules_(std::move(rules)) {
+RuleIndex::RuleIndex(std::vector<RulePointer> rules, Purpose purpose) : rules_(std::move(rules)) {
   for (size_t position = 0; position < rules_.size(); ++position) {
     by_key_.try_emplace(rules_[position]->key, position);
-    add(position);
+    add(position, purpose);
   }
   find_conditions();
 }
 
 // The listing with the shortest lists is chosen, so rules that share a name or its beginning are
 // told apart by another text.
-void RuleIndex::add(size_t position) {
+void RuleIndex::add(size_t position, Purpose purpose) {
   Beginnings* best = nullptr;
   Listing best_listing;
   std::pair<size_t, size_t> best_size = {SIZE_MAX, SIZE_MAX};
   for (auto& [label, listing] : listings_of(rules_[position]->selector)) {
+    if (purpose == Purpose::results && !rules_[position]->grouping.keeps(label)) continue;
     Beginnings& listed = by_label_[std::string(label)];
     // The shortest list comes first, since rules may share one of their alternatives.
     std::vector<size_t> sizes;
@@ -374,6 +375,17 @@ RulePointer RuleIndex::first_match(std::span<const Label> labels) const {
     exclude_alike(position, labels, "", findings);
   }
   return nullptr;
+}
+
+bool RuleIndex::may_produce(std::span<const Label> result) const {
+  return std::ranges::any_of(candidates(result), [&](size_t position) {
+    const Rule& rule = *rules_[position];
+    const auto may_accept = [&](const Matcher& matcher) {
+      const std::string_view value = value_of(result, matcher.label);
+      return (value.empty() && !rule.grouping.keeps(matcher.label)) || matcher.accepts(value);
+    };
+    return rule.prefix.empty() && std::ranges::all_of(rule.selector.matchers(), may_accept);
+  });
 }
 
 RulePointer RuleIndex::with_key(uint64_t key) const {

@@ -16,13 +16,18 @@ namespace alloy::prometheus::aggregate {
 // thread-safe.
 class RuleIndex {
  public:
+  // An index for results lists a rule only under labels that it keeps. It answers may_produce().
+  enum class Purpose : uint8_t { inputs, results };
+
   RuleIndex() = default;
-  explicit RuleIndex(std::vector<RulePointer> rules);
+  explicit RuleIndex(std::vector<RulePointer> rules, Purpose purpose = Purpose::inputs);
 
   const std::vector<RulePointer>& rules() const { return rules_; }
   // These return null if there is no such rule.
   RulePointer first_match(std::span<const Label> labels) const;
   RulePointer with_key(uint64_t key) const;
+  // Tells whether a rule without a prefix may take series that these labels are left of.
+  bool may_produce(std::span<const Label> result) const;
   // Returns the positions of the rules that first_match() may try.
   std::vector<size_t> candidates(std::span<const Label> labels) const;
   // Returns how often a rule or a shared condition has been tried.
@@ -47,7 +52,7 @@ class RuleIndex {
     bool excludes(size_t position) const { return !is_excluded.empty() && is_excluded[position]; }
   };
 
-  void add(size_t position);
+  void add(size_t position, Purpose purpose);
   void find_conditions();
   // Follows the failure of a rule. If `only_label` isn't empty, other labels are unknown.
   void exclude_alike(size_t position, std::span<const Label> labels, std::string_view only_label,
