@@ -62,7 +62,7 @@ Result<> take_in_parts(const void* receiver, const LogBatch& batch,
   const Delivery::Fork fork(delivery, receiver, cuts.sizes.hash());
   LogBatch part = batch;
   Result<> all;
-  const bool is_within_size = delivery != nullptr && delivery->admit() == Admit::within_size;
+  RestOfBatch rest(delivery);
   for (size_t number = 0; number < cuts.ends.size(); ++number) {
     const size_t begin = number == 0 ? 0 : cuts.ends[number - 1];
     part.entries = batch.entries.subspan(begin, cuts.ends[number] - begin);
@@ -72,10 +72,8 @@ Result<> take_in_parts(const void* receiver, const LogBatch& batch,
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
     // Lines that are refused for good mustn't take the later ones with them.
     if (!taken) all = std::move(taken);
-    // A batch that is only partly taken would be repeated after a reload or a stop.
-    if (is_within_size) delivery->set_admit(Admit::beyond_size);
+    rest.admit();
   }
-  if (is_within_size) delivery->set_admit(Admit::within_size);
   if (delivery != nullptr) delivery->forget_takers(receiver);
   return all;
 }

@@ -21,4 +21,26 @@ struct PartName {
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
                    const std::function<Result<>()>& send);
 
+// Once a part has been taken, this lets the queues take the rest beyond their size. A batch that is
+// only partly taken would be repeated by its client, or after a reload or a stop.
+class RestOfBatch {
+ public:
+  explicit RestOfBatch(Delivery* whole)
+      : whole_(whole != nullptr && whole->admit() == Admit::within_size ? whole : nullptr) {}
+  ~RestOfBatch() {
+    if (is_admitted_) whole_->set_admit(Admit::within_size);
+  }
+  RestOfBatch(const RestOfBatch&) = delete;
+  RestOfBatch& operator=(const RestOfBatch&) = delete;
+
+  void admit() {
+    is_admitted_ = whole_ != nullptr;
+    if (is_admitted_) whole_->set_admit(Admit::beyond_size);
+  }
+
+ private:
+  Delivery* const whole_;
+  bool is_admitted_ = false;
+};
+
 }  // namespace alloy

@@ -130,6 +130,19 @@ class StandingMemory(Story):
         self.assertEqual(alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total"), 3 * 1_500)
         self.check_peak(alloy)
 
+    def test_a_full_queue_takes_all_pieces_of_a_push_or_none(self):
+        port = free_port()
+        alloy = self.start((PUSHED % port).replace("nop.n.input", "otlphttp.n.input") + f'''otelcol.exporter.otlphttp "n" {{
+          client {{ endpoint = "http://127.0.0.1:{free_port()}" }}
+          sending_queue {{ queue_size = 1 }}
+        }}''')
+        eventually(lambda: is_listening("tcp", port))
+        labels = pair(b"__name__", b"m") + pair(b"a", b"x" * 60_000) + pair(b"instance", b"i") + pair(b"job", b"j")
+        for first_ms, status in ((1_000, 204), (2_000, 500)):
+            body = snappy(field(1, labels + b"".join(field(2, b"\x10" + varint(first_ms + i)) for i in range(500))))
+            self.assertEqual(post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"}), status)
+            self.assertEqual(alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total"), 500)
+
     def test_a_push_that_is_too_large_for_the_next_component_is_refused_for_good(self):
         port = free_port()
         self.enter(Alloy(self.folder, PUSHED % port, ["--stability.level=experimental"], wrap=["env", "GOMEMLIMIT=off"]))

@@ -147,6 +147,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     const outgoing::Withholding withholding(excluded_writers(batch));
     Scratch scratch_of_record;
     size_t parts = 0;
+    RestOfBatch rest(batch.delivery.get());
     LogBatchBuilder builder;
     size_t bytes = 0;  // The size of the lines in the builder.
     const int64_t now = clock_.wall().time_since_epoch().count();
@@ -162,6 +163,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
           bytes += add(record.read(), resource, scope, scratch_of_record, for_keys, builder);
           if (bytes < std::min(batch_bytes_max, limits_.piece_bytes)) continue;
           TRY(pass_part(batch.delivery, {&fanout_, parts++}, send));
+          rest.admit();
           builder.clear();
           bytes = 0;
         }

@@ -119,6 +119,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
     Result<> first_error;
     size_t number = 0;
     const std::vector<BatchPiece> pieces = divide(batch, store_, sizes, scope_info);
+    RestOfBatch rest(batch.delivery.get());
     for (const BatchPiece& piece : pieces) {
       Result<> taken = pass_part(batch.delivery, {this, number++}, [&] {
         const auto samples = items_at(batch.samples, piece.samples);
@@ -136,6 +137,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       });
       // A client sends the rest again, but a scrape doesn't.
       if (!taken && batch.delivery && taken.error().kind() != ErrorKind::invalid) return taken;
+      if (taken) rest.admit();
       if (first_error) first_error = std::move(taken);
     }
     return first_error;
