@@ -43,6 +43,7 @@ class TargetRoom {
     return true;
   }
   size_t waiting() const { return waiting_; }
+  bool has_room(size_t present) const { return free_beside(present) > 0; }
   // A pass over many targets is only worth its time if it lets a fair part of them in.
   bool is_worth_a_pass(size_t present) const {
     return waiting_ > 0 && free_beside(present) >= std::min(waiting_, 1 + present / 32);

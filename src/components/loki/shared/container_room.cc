@@ -45,7 +45,7 @@ Task<bool> ContainerRoom::await_pass(Event* changed, StopToken stop) {
   Wake wake = Wake::elapsed;
   do {
     wake = co_await changed->wait(stop, pause);
-  } while (wake == Wake::elapsed && !room_.is_worth_a_pass(present_));
+  } while (wake == Wake::elapsed && !room_.has_room(present_));
   co_return wake != Wake::stopped;
 }
 

@@ -37,7 +37,8 @@ class ContainerRoom {
   bool is_short() const { return reported_ > 0; }
 
  private:
-  static constexpr size_t reader_bytes = 48 << 10;
+  // An idle reader takes a fifth of this, but one with a backlog or its own TLS session takes all.
+  static constexpr size_t reader_bytes = 256 << 10;
   // A node has up to 110 pods by default. Their logs are worth more than the memory of their
   // readers, and under a small limit the program's own code could keep them out for good.
   static constexpr size_t containers_of_node = 256;
