@@ -79,6 +79,12 @@ Takeover take_over_copy(const FoundFile& copy, const Tail& log) {
   return {.has_to_wait = true};
 }
 
+bool begins_with(const Tail& log, std::string_view beginning) {
+  const auto live = open_found(log.key().path);
+  std::string text(beginning.size(), '\0');
+  return live && live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
+}
+
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
 Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   OpenFiles& open_files = turn.environment.open_files;
@@ -102,7 +108,10 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     const FoundFile text = archive.content();
     if (text.info.size > 0 && is_copy_of_log(text, *log)) return take_over_copy(text, *log);
   }
-  if (marks.empty()) return {.has_to_wait = archive.has_failed() && may_grow};
+  // Nor does a mark know the text of a log whose target is only about to read it.
+  const bool may_be_copy = is_past_of_a_target(turn) && log != nullptr && !archive.has_failed() &&
+                           begins_with(*log, archive.beginning());
+  if (marks.empty() && !may_be_copy) return {.has_to_wait = archive.has_failed() && may_grow};
   if (is_written == true && log != nullptr) return {.has_to_wait = true};
   const FoundFile content = archive.content(turn.environment.is_stopped);
   if ((archive.has_failed() && may_grow) || turn.environment.is_stopped())
@@ -131,6 +140,8 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   }
   if (growth.original && read < content.info.size) return {.has_to_wait = true};
   growth.original.reset();
+  if (read == 0 && may_be_copy && is_copy_of_log(content, *log))
+    return take_over_copy(content, *log);
   return {.content_read = read};
 }
 
