@@ -4,6 +4,7 @@ import os
 import re
 import socket
 import tempfile
+import threading
 import unittest
 
 from entrance_test import post, together
@@ -130,18 +131,49 @@ class StandingMemory(Story):
         self.assertEqual(alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total"), 3 * 1_500)
         self.check_peak(alloy)
 
-    def test_a_full_queue_takes_all_pieces_of_a_push_or_none(self):
+    def start_small_queue(self, backend_port, more=""):
+        """Returns the program, and a function that pushes samples with a long label."""
         port = free_port()
         alloy = self.start((PUSHED % port).replace("nop.n.input", "otlphttp.n.input") + f'''otelcol.exporter.otlphttp "n" {{
-          client {{ endpoint = "http://127.0.0.1:{free_port()}" }}
-          sending_queue {{ queue_size = 1 }}
+          client {{
+            endpoint    = "http://127.0.0.1:{backend_port}"
+            compression = "none"
+          }}
+          retry_on_failure {{ initial_interval = "100ms" }}
+          sending_queue {{
+            queue_size = 1
+            {more}
+          }}
         }}''')
         eventually(lambda: is_listening("tcp", port))
         labels = pair(b"__name__", b"m") + pair(b"a", b"x" * 60_000) + pair(b"instance", b"i") + pair(b"job", b"j")
+
+        def push(first_ms, count):
+            body = snappy(field(1, labels + b"".join(field(2, b"\x10" + varint(first_ms + i)) for i in range(count))))
+            return post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"})
+        return alloy, push
+
+    def test_a_full_queue_takes_all_pieces_of_a_push_or_none(self):
+        alloy, push = self.start_small_queue(free_port())
         for first_ms, status in ((1_000, 204), (2_000, 500)):
-            body = snappy(field(1, labels + b"".join(field(2, b"\x10" + varint(first_ms + i)) for i in range(500))))
-            self.assertEqual(post(port, "/api/v1/metrics/write", body, {"Content-Encoding": "snappy"}), status)
+            self.assertEqual(push(first_ms, 500), status)
             self.assertEqual(alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total"), 500)
+
+    def test_no_piece_of_a_push_overtakes_one_that_waits_for_the_queue(self):
+        port, bodies = free_port(), []
+
+        class Backend(Quiet):
+            def do_POST(self):
+                bodies.append(self.rfile.read(int(self.headers["Content-Length"])))
+                self.answer(200, b"", "application/x-protobuf")
+        alloy, push = self.start_small_queue(port, "block_on_overflow = true")
+        self.assertEqual(push(1_000, 1), 204)
+        threading.Thread(target=push, args=(2_000, 300), daemon=True).start()
+        eventually(lambda: alloy.metric_sum("otelcol_receiver_prometheus_accepted_points_total") == 301)
+        self.enter(Server(Backend, port))
+        first, last = ((time_ms * 10**6).to_bytes(8, "little") for time_ms in (2_000, 2_299))
+        places = eventually(lambda: [next(i for i, body in enumerate(bodies) if time in body) for time in (first, last)])
+        self.assertLess(*places)
 
     def test_a_push_that_is_too_large_for_the_next_component_is_refused_for_good(self):
         port = free_port()

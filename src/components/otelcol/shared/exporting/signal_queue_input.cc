@@ -145,7 +145,11 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
 Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const bool is_first_in_line = blocked_.empty() || &batch == &blocked_.front().batch;
   const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
-  if (!is_first_in_line && !is_beyond_size) return fail("sending queue is full", ErrorKind::full);
+  // A batch that can wait in line does so, since its first part may be there.
+  const bool can_wait = settings_.queue.block_on_overflow && !is_from_store(batch) &&
+                        blocked_bytes_ + batch.encoded.size() <= blocked_bytes_max;
+  if (!is_first_in_line && (!is_beyond_size || can_wait))
+    return fail("sending queue is full", ErrorKind::full);
   const auto parking = parking_log();
   TRY(check_memory(parking ? *parking : *log_, batch.encoded.size()));
   if (!is_beyond_size && !check_size(settings_.queue, measure(), batch)) {
