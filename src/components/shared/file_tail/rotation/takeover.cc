@@ -79,7 +79,8 @@ Takeover take_over_copy(const FoundFile& copy, const Tail& log) {
   return {.has_to_wait = true};
 }
 
-bool begins_with(const Tail& log, std::string_view beginning) {
+bool begins_like(const Tail& log, std::string_view beginning, int64_t written_ns) {
+  if (const auto mark = log.current(); mark && written_ns < mark->begun_ns()) return false;
   const auto live = open_found(log.key().path);
   std::string text(beginning.size(), '\0');
   return live && live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
@@ -110,7 +111,7 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   }
   // Nor does a mark know the text of a log whose target is only about to read it.
   const bool may_be_copy = is_past_of_a_target(turn) && log != nullptr && !archive.has_failed() &&
-                           begins_with(*log, archive.beginning());
+                           begins_like(*log, archive.beginning(), found.info.modified_ns);
   if (marks.empty() && !may_be_copy) return {.has_to_wait = archive.has_failed() && may_grow};
   if (is_written == true && log != nullptr) return {.has_to_wait = true};
   const FoundFile content = archive.content(turn.environment.is_stopped);
