@@ -191,6 +191,9 @@ class StandingMemory(Story):
         self.assertEqual(post(port, "/v1/logs", field(1, resource + field(2, field(2, b"") * 800))), 200)
         eventually(lambda: alloy.metric_sum("alloy_batch_passed_log_records_total") == 800)
         self.assertEqual(alloy.metric_sum("otelcol_processor_batch_batch_send_size_count"), 80)
+        # These parts would repeat more than a request may, so the last ones stay together.
+        self.assertEqual(post(port, "/v1/logs", field(1, resource + field(2, field(2, b"") * 3_000))), 200)
+        eventually(lambda: alloy.metric_sum("alloy_batch_passed_log_records_total") == 3_800)
         self.check_peak(alloy)
 
     def test_the_targets_of_a_group_share_its_labels(self):
