@@ -72,7 +72,7 @@ std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& 
 
 using Paths = std::set<std::string, std::less<>>;
 
-// What is left of the paths of a list because of its gaps.
+// Collects the paths that a list has only because some of their parts have turned out empty.
 struct LeftOver {
   Paths folders;  // The paths would name something in them.
   Paths others;

@@ -18,7 +18,7 @@ constexpr size_t frame_size_max = 16 << 20;
 // The engine splits lines that are longer; each part is a frame with a time of its own.
 constexpr size_t part_size = 16 << 10;
 constexpr size_t time_size_max = 64;
-// What the readers keep after a backlog would take the room of the containers that wait.
+// A reader frees its buffer after a backlog, because waiting containers need that memory.
 constexpr size_t idle_bytes_max = 1 << 10;
 constexpr std::string_view engine_time = "2006-01-02T15:04:05.000000000Z ";
 constexpr Duration engine_clock_lead_max = 1min;
