@@ -18,6 +18,7 @@ LIMITS = [
     ("profile of which", "components/pyroscope/scrape", "view_bytes_max value_types_max"),
     ("secrets that `loki", "components/loki/secretfilter", "secrets_max passed_bytes_max"),
     ("operator `flatten`", "components/otelcol/shared/operators", "merged_members_max"),
+    ("wait for their count", "components/otelcol/receiver/prometheus", "early_bytes_max"),
     ("different metadata", "components/prometheus/remote_write", "contents_max metadata_bytes_max"),
     ("targets that one answer", "signals", "usual_bytes_max long_bytes_max"),
     ("targets of a `local.file_match`", "signals", "usual_bytes_max long_bytes_max"),

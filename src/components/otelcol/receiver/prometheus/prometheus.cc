@@ -2,6 +2,7 @@
 #include "base/memory/memory_budget.h"
 #include "base/mutex.h"
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
+#include "components/otelcol/receiver/prometheus/early_parts.h"
 #include "components/otelcol/receiver/prometheus/telemetry_writer.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
@@ -54,6 +55,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   explicit Converter(const Options& options)
       : ExportedReceiver(options.global_id() + ".receiver"),
         store_(options.services.get<SeriesStore>()),
+        clock_(options.clock),
         version_(options.services.get<Identity>().version),
         memory_(options.services.find<MemoryBudget>()),
         dropped_(counter_of_dropped(options, "second_time_or_no_bound")),
@@ -164,8 +166,10 @@ class Converter final : public ExportedReceiver<MetricBatch>,
       }
       dropped_.add(static_cast<double>(families.dropped()));
       too_wide_.add(static_cast<double>(families.too_wide()));
+      const bool may_be_partial = current_batch_facts().may_be_partial;
+      const size_t given_up = may_be_partial ? early_parts_.join(families, clock_.steady()) : 0;
       written = write_telemetry(families, version_);
-      without_count_.add(static_cast<double>(written.without_count));
+      without_count_.add(static_cast<double>(may_be_partial ? given_up : written.without_count));
       for (const Sample& sample : finished) {
         if (is_stale_marker(sample.value)) known_.forget(*sample.series);
       }
@@ -187,6 +191,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   }
 
   SeriesStore& store_;
+  Clock& clock_;
   const std::string version_;
   MemoryBudget* const memory_;
   Counter& dropped_;
@@ -197,6 +202,7 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   Counter& refused_;
   Mutex mutex_;
   KnownMetadata known_ GUARDED_BY(mutex_);
+  EarlyParts early_parts_ GUARDED_BY(mutex_);
   std::optional<CollectorRules> rules_ GUARDED_BY(mutex_);
   Outputs outputs_;
 };

@@ -118,6 +118,68 @@ TEST_CASE("all samples of a pushed series become points") {
   CHECK(f.consumer->items() == 2);
 }
 
+TEST_CASE("a histogram or summary that requests divide is whole when its count comes") {
+  FamilyType type = FamilyType::histogram;
+  SUBCASE("a histogram") {}
+  SUBCASE("a summary") { type = FamilyType::summary; }
+  const BatchFacts::PreviousTime previous = [](const Series&) { return INT64_MIN; };
+  const BatchTargetScope pushed(nullptr, nullptr,
+                                {.may_be_partial = true, .previous_push_ms = &previous});
+  const auto add_parts = [&](Fixture& f, int begin, int end) {
+    const bool is_summary = type == FamilyType::summary;
+    for (int part = begin; part < end; ++part) {
+      const std::string bound = fmt::format("0.{}", part + 1);
+      if (part < 3)
+        f.add(is_summary ? "l" : "l_bucket", part + 1, {{is_summary ? "quantile" : "le", bound}},
+              type);
+      else
+        f.add(part == 3 ? "l_sum" : "l_count", part + 1, {}, type);
+    }
+  };
+  for (int cut = 2; cut < 5; ++cut) {
+    Fixture f;
+    add_parts(f, 0, 5);
+    const std::string whole = f.sent();
+    for (const auto& [begin, end] : {std::pair(0, 1), {1, cut}, {1, cut}}) {
+      add_parts(f, begin, end);
+      REQUIRE(f.send());
+    }
+    f.add("l_sum", 99, {{"other", "point"}}, type);
+    f.add("l_sum", 99, {}, type);
+    f.samples.back().timestamp_ms = 2000;
+    REQUIRE(f.send());
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      add_parts(f, cut, 5);
+      CHECK(f.sent() == whole);
+    }
+  }
+}
+
+TEST_CASE("parts whose count doesn't come are counted when their time or their room ends") {
+  Fixture f;
+  const BatchFacts::PreviousTime previous = [](const Series&) { return INT64_MIN; };
+  const BatchTargetScope pushed(nullptr, nullptr,
+                                {.may_be_partial = true, .previous_push_ms = &previous});
+  const auto dropped_after_request = [&] {
+    REQUIRE(f.send());
+    MetricFamilies families;
+    f.receiver.make_options().metrics.collect(families);
+    double dropped = 0;
+    for (const auto& reason :
+         families.at("otelcol_receiver_prometheus_dropped_samples_total").samples)
+      dropped += reason.value;
+    return dropped;
+  };
+  f.add("l_sum", 1, {}, FamilyType::histogram);
+  for (int64_t i = 1; i < 30'000; ++i) f.samples.push_back({f.samples.front().series, 1000 + i, 1});
+  const double without_room = dropped_after_request();
+  CHECK((without_room > 0 && without_room < 10'000));
+  f.add("l_count", 1, {}, FamilyType::histogram);
+  f.samples.back().timestamp_ms = 1;
+  f.receiver.clock().advance(6min);
+  CHECK(dropped_after_request() == 30'000);
+}
+
 TEST_CASE("a pushed histogram with long labels goes on in pieces, whole and in order") {
   MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
   Fixture f(&memory);
