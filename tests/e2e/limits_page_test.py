@@ -123,6 +123,7 @@ def values_of(folder, name):
 
 
 def figures_in(row):
+    row = re.sub(r"\bM/\d+", "", row)  # A share of the memory limit must not pass for a constant.
     return {int(number.replace(",", "")) * UNITS.get(unit, 1)
             for number, unit in re.findall(r"(\d+(?:,\d{3})*)(?: ?([KMG]iB))?", row)}
 
