@@ -10,7 +10,6 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "syntax/literal.h"
-#include "syntax/parse_printed.h"
 #include "syntax/parser_state.h"
 
 namespace alloy::syntax {

@@ -18,6 +18,10 @@ Diagnosed<FilePointer> parse_file(std::string name, std::string text);
 // those of the whole text.
 Diagnosed<FilePointer> parse_block(SourcePointer source, Span span);
 
+// Parses what the printer has made of a tree. This has no ceiling of memory of its own, because the
+// same tree has already fitted below one, and a longer text would get a lower one.
+Diagnosed<FilePointer> parse_printed(const File& original, std::string text);
+
 // Parses statements as they would stand inside of a block.
 Diagnosed<FilePointer> parse_body(SourcePointer source);
 

@@ -6,7 +6,6 @@
 #include <ranges>
 
 #include "base/text.h"
-#include "syntax/parse_printed.h"
 #include "syntax/parser.h"
 #include "syntax/token_writer.h"
 
