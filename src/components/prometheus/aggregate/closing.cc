@@ -117,7 +117,7 @@ struct Remainder {
   double increase = 0;
 
   void add(const Progress& progress, const InputSummary& inputs) {
-    Remainder own{.from_ms = std::max(progress.sent_ms, progress.began_ms), .rate = progress.rate};
+    Remainder own{.from_ms = progress.unsent_from_ms(), .rate = progress.rate};
     for (const Window& window : progress.windows) {
       own.increase += window.increase.size();
       if (window.end_ms > inputs.complete_ms || window.end_ms < progress.next_ms() ||
@@ -168,6 +168,14 @@ void date_remainder(const Remainder& rest, const Progress& progress, int64_t com
   closing.is_ready = true;
 }
 
+// An empty bucket has nothing to add, but needs the same points as the others of its histogram.
+bool has_late_increases(const Group& group) {
+  const Progress& progress = group.progress;
+  return !progress.late.is_zero() ||
+         (group.is_part && group.is_total() && !progress.is_own && progress.is_open &&
+          progress.late_until_ms > progress.sent_ms);
+}
+
 class Closer {
  public:
   Closer(Table& table, int64_t now_ms, Closings::Occasion occasion)
@@ -188,9 +196,9 @@ class Closer {
       const int64_t oldest_ms = closing.until_ms - timing_.stale_after_ms - timing_.delay_max_ms;
       closing.until_ms = std::min(std::max(inputs.complete_ms, oldest_ms), now_ms_);
     }
-    group.is_total() ? close_total(progress, inputs, closing) : close_gauge(group, inputs, closing);
+    group.is_total() ? close_total(group, inputs, closing) : close_gauge(group, inputs, closing);
     if (closing.last_ms < closing.from_ms) closing.last_ms = never;
-    if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && progress.late.is_zero()) {
+    if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && !has_late_increases(group)) {
       // An early marker leaves room for the backlog of a sender that returns, but a backend refuses
       // one from long ago.
       constexpr int64_t age_max_ms = 20 * 60'000;
@@ -276,7 +284,8 @@ class Closer {
     return rule && rule->keeps_name;
   }
 
-  void close_total(const Progress& progress, const InputSummary& inputs, Closing& closing) const {
+  void close_total(const Group& group, const InputSummary& inputs, Closing& closing) const {
+    const Progress& progress = group.progress;
     const bool is_over = is_stop_ || !inputs.is_waiting();
     // If all inputs fell silent at the same moment, the total at that moment is known.
     const bool is_level =
@@ -287,9 +296,9 @@ class Closer {
     // The inputs may have been forgotten to make room.
     if (inputs.newest_ms == never) closing.until_ms = now_ms_;
     // Points with only what came late would close the intervals of series that may still return.
-    const bool may_return = inputs.has_live && inputs.step_ms != 0;
-    if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && !may_return &&
-        !progress.late.is_zero()) {
+    // Any that has a step may, since a failed scrape ends it with the same marker as a removal.
+    if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && inputs.step_ms == 0 &&
+        has_late_increases(group)) {
       const int64_t end_ms = timing_.end_from(std::max(progress.late_until_ms, closing.from_ms));
       closing.last_ms = std::max(closing.last_ms, std::min(timing_.end_until(now_ms_), end_ms));
       closing.makes_up = true;

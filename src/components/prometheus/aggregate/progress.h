@@ -165,13 +165,15 @@ struct Progress {
   }
   // Returns the time until which an increase comes too late.
   int64_t closed_ms() const { return before_stop_ms != never ? before_stop_ms : sent_ms; }
+  // Returns the time from which the increase of the next point was counted.
+  int64_t unsent_from_ms() const { return std::max(is_open ? sent_ms : closed_ms(), began_ms); }
   // Returns the earliest time that the next point may have.
   int64_t next_ms() const { return std::max(sent_ms + 1, first_point_ms); }
 
   int64_t sent_ms = never;       // The timestamp of the last value or staleness marker.
   int64_t left_open_ms = never;  // The last point of a gauge's failed owner. It isn't stored.
-  // While the last value is that of a stop (see Closing), this is the timestamp before it. What was
-  // counted after that time isn't late.
+  // While the last sample of a total is that of a stop (see Closing) or a marker, this is the
+  // timestamp before it. What was counted after that time isn't late.
   int64_t before_stop_ms = never;
   // The newest sample whose increase has been counted had this time.
   int64_t newest_ms = never;

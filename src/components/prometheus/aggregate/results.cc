@@ -119,8 +119,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   const int64_t sent_before_ms = progress.sent_ms;
   add_intervals(subject, closing);
   // The result has waited for its silent series. No query would see an increase across that gap.
-  // The parts of a histogram are left out, since only some of them would get points.
-  if (closing.makes_up && closing.last_ms != never && progress.is_open && !group.is_part) {
+  if (closing.makes_up && closing.last_ms != never && progress.is_open) {
     const Timing& timing = subject.table.timing();
     const int64_t step_ms = timing.end_from(filling_step_min_ms);
     const int64_t from_ms = std::max(progress.next_ms(), closing.last_ms - filled_max_ms);
@@ -155,6 +154,11 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   if (now_ms - progress.sent_ms < lookback_ms - subject.table.timing().interval_ms ||
       group.ended_ms >= progress.sent_ms) {
     for (const SeriesRef& series : group.outputs) add(series, marker_ms, stale_marker());
+  }
+  // A marker has no value, so the next point can still have all that was counted since the last.
+  if (group.is_total()) {
+    progress.before_stop_ms = progress.closed_ms();
+    progress.skip_until(marker_ms + 1);
   }
   progress.sent_ms = marker_ms;
   progress.is_open = false;
@@ -292,7 +296,7 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
                         const SeriesRef* series) {
   Progress& progress = subject.group.progress;
   Amount& total = progress.sent;
-  const int64_t since_ms = std::max(progress.sent_ms, progress.began_ms);
+  const int64_t since_ms = progress.unsent_from_ms();
   if (since_ms != never && since_ms < time_ms)
     progress.rate = increase.size() / static_cast<double>(time_ms - since_ms);
   increase.add(progress.take_late(time_ms));
@@ -322,6 +326,12 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
       (is_native ? !total.histogram || is_worse_than(*total.histogram, *increase.histogram)
                  : is_too_large(total.value, increase.value));
   if (is_new || restarts) {
+    // The zero can't stand before a marker, so what was counted until then is late after all.
+    if (since_ms < progress.sent_ms) {
+      progress.before_stop_ms = never;
+      progress.spread(increase.take(share_of(progress.sent_ms - since_ms, time_ms - since_ms)),
+                      {.from_ms = since_ms, .to_ms = progress.sent_ms}, timing_);
+    }
     // A clear fall shows the reset by itself, and a zero would make irate() 0 for an interval.
     const bool falls = !is_new && !is_native && progress.is_open &&
                        (increase.value < total.value / 2 || total.value == 0);

@@ -1,5 +1,6 @@
-// The intervals that a silent source has missed take no memory each, and still get their points.
+// The intervals that a silent source has missed stay open for it, and take no memory each.
 #include "components/prometheus/aggregate/testing/bench.h"
+#include "signals/batch_target.h"
 
 namespace alloy::prometheus::aggregate::on_bench {
 namespace {
@@ -45,7 +46,110 @@ void pass_silence(Bench& bench, int seconds, uint32_t buckets = 160) {
   push_all(bench, 41 + seconds, buckets);
 }
 
+// Each counter of a pod rises by 10 per second, except for a bucket that stays empty.
+struct FailingPods {
+  FailingPods() {
+    bench.arguments().max_delay = 2s;
+    bench.arguments().stale_after = 1min;
+    bench.configure();
+  }
+  void scrape(const std::string& pod, int second, bool fails) {
+    if (std::exchange(has_failed[pod], fails) && fails) return;
+    const Sample report{up.get(), bench.now_ms(), fails ? 0.0 : 1.0};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = 1s});
+    const double value = fails ? stale_marker() : 10 * (second - started_s);
+    const std::string own = ",pod=" + pod;
+    bench.push({{"c_total" + own, value},
+                {"h_bucket,le=1" + own, fails ? value : 0},
+                {"h_bucket,le=2" + own, value}});
+    bench.push_histogram("n" + own, bench.now_ms(), one_bucket(value, schema));
+  }
+  std::vector<int64_t> times_of(const std::string& name) const {
+    std::vector<int64_t> times;
+    for (const TimedValue& point : bench.backend->histories.at(name))
+      times.push_back(point.time_ms);
+    return times;
+  }
+  History values_of(const std::string& name) const {
+    History history = bench.backend->histories.at(name);
+    std::erase_if(history, [](const TimedValue& point) { return is_stale_marker(point.value); });
+    return history;
+  }
+
+  Bench bench{2s};
+  const int64_t begin_ms = bench.now_ms();
+  const SeriesRef up = sample_text::series_named(bench.store, "up");
+  std::map<std::string, bool> has_failed;
+  int started_s = -1000;
+  int32_t schema = 3;
+};
+
 }  // namespace
+
+TEST_CASE_FIXTURE(FailingPods, "a total that makes up for one target has no dip when all fail") {
+  bool restarts = false;
+  SUBCASE("in one process") { restarts = false; }
+  SUBCASE("across a crash") { restarts = true; }
+  bench.pass(100, [&](int second) {
+    const bool all_fail = second >= 26 && second < 44;
+    if (second == 34 && restarts) bench.start();
+    scrape("a", second, all_fail || (second >= 8 && second < 18));
+    scrape("b", second, all_fail);
+  });
+  for (const std::string name : {"c_total", "h_bucket,le=2", "n"}) {
+    CAPTURE(name);
+    History history = values_of(name);
+    CHECK(history.back().value == 20 * (history.back().time_ms - begin_ms) / 1000);
+    std::erase_if(history, [&](auto point) { return point.time_ms < begin_ms + 18'000; });
+    CHECK(history.size() >= 40);
+    CHECK(std::ranges::min(rates_of(history)) >= 20);
+    CHECK(std::ranges::max(rates_of(history)) <= 23);
+  }
+  CHECK(times_of("h_bucket,le=1") == times_of("h_bucket,le=2"));
+}
+
+TEST_CASE_FIXTURE(FailingPods,
+                  "all buckets make up for a target and end together if none returns") {
+  bench.pass(300, [&](int second) {
+    if (second > 70) return;
+    scrape("a", second, second == 70 || (second >= 8 && second < 60));
+    scrape("b", second, second == 70);
+  });
+  for (const std::string name : {"c_total", "h_bucket,le=2", "n"}) {
+    CAPTURE(name);
+    CHECK(values_of(name).back().value == 20 * 69);
+    CHECK(is_stale_marker(bench.backend->histories.at(name).back().value));
+  }
+  CHECK(times_of("h_bucket,le=1") == times_of("c_total"));
+  CHECK(times_of("h_bucket,le=2") == times_of("c_total"));
+}
+
+TEST_CASE_FIXTURE(FailingPods, "the marker of a total doesn't delay what was counted before it") {
+  int event_s = 0;
+  SUBCASE("in one process") { event_s = -1; }
+  SUBCASE("across a crash in the silence") { event_s = 20; }
+  bench.pass(60, [&](int second) {
+    if (second == event_s) bench.start();
+    for (const char* pod : {"a", "b"}) scrape(pod, second, second >= 11 && second < 30);
+  });
+  for (const std::string name : {"c_total", "h_bucket,le=2", "n"}) {
+    CAPTURE(name);
+    CHECK(values_of(name).size() + 1 == times_of(name).size());
+    CHECK(std::ranges::min(rates_of(values_of(name))) == 20);
+    CHECK(std::ranges::max(rates_of(values_of(name))) == 20);
+  }
+}
+
+TEST_CASE_FIXTURE(FailingPods, "a total that begins at zero behind its marker has no spike") {
+  bench.pass(90, [&](int second) {
+    if (second == 30) schema = 4, started_s = 10;
+    // The last sample is five seconds before the marker.
+    if (second <= 10 || second >= 15) scrape("a", second, second >= 15 && second < 30);
+  });
+  CHECK(std::ranges::max(rates_of(values_of("n"))) <= 13);
+  CHECK(values_of("n").back().value == 10 * (88 - started_s));
+}
 
 TEST_CASE("the stored totals after a silence have the same size however long it was") {
   std::vector<size_t> sizes;
