@@ -173,12 +173,14 @@ void Aggregator::count_known_starts(const MetricBatch& batch) {
 void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) {
   if (start.created_ms <= 0 || start.created_ms >= start.sample_timestamp_ms) return;
   const Place place = find(*start.series);
-  // A series that is older than its rule has sent its earlier count in another way.
-  if (place.input == 0 || (start.created_ms < rules_changed_ms_ &&
-                           added_rules_.contains(table_.group_of(place.input).head.rule_key)))
-    return;
-  const Reading zero{
+  if (place.input == 0) return;
+  Reading zero{
       .time_ms = start.created_ms, .is_first = true, .is_start = source == StartSource::facts};
+  // A series that is older than its rule has sent its earlier count in another way, so it counts as
+  // very old. Without a start, it could be taken for a new one.
+  if (start.created_ms < rules_changed_ms_ &&
+      added_rules_.contains(table_.group_of(place.input).head.rule_key))
+    zero.time_ms = 1;
   count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
 }
 

@@ -28,6 +28,7 @@ struct ScrapedTarget {
                                   .previous_scrape_ms = std::exchange(previous_ms, bench.now_ms()),
                                   .is_new_target = is_new,
                                   .is_shared = is_shared});
+    if (!starts.empty()) REQUIRE(bench.aggregator->receive({.created = starts}).has_value());
     if (!values.empty()) bench.push_at(bench.now_ms() - lag_ms, values);
   }
   void restart() {
@@ -39,6 +40,7 @@ struct ScrapedTarget {
 
   Bench bench{1s};
   const SeriesRef up = sample_text::series_named(bench.store, "up");
+  std::vector<CreatedTimestamp> starts;
   int64_t previous_ms = 0;
   int64_t lag_ms = 0;
   bool is_new = false;
@@ -330,6 +332,28 @@ TEST_CASE_FIXTURE(ScrapedTarget, "the counters of a process that a target learns
     if (second == 8) add("c_total,exported_instance=c,instance=a,pod=a", 200);
     if (second == 11) add("c_total,instance=b,pod=b", 7);
     scrape(values, added);
+  });
+  CHECK(total() == 7);
+}
+
+TEST_CASE_FIXTURE(ScrapedTarget, "a counter that joins a scrape isn't new if its start is old") {
+  const std::string selector = bench.selector;
+  SUBCASE("under the first rules") { bench.selector = selector; }
+  SUBCASE("under a rule that a reload has added") { bench.selector = "other"; }
+  bench.configure();
+  const SeriesRef old = sample_text::series_named(bench.store, "c_total,pod=old");
+  const SeriesRef young = sample_text::series_named(bench.store, "c_total,pod=young");
+  const Series* const added[] = {old.get(), young.get()};
+  const int64_t began_ms = bench.now_ms();
+  bench.pass(5);
+  bench.selector = selector;
+  bench.configure();
+  bench.pass(20, [&](int second) {
+    if (second < 10) return scrape({{"c_total,pod=a", 5}});
+    starts = {{old.get(), began_ms, bench.now_ms()},
+              {young.get(), began_ms + 14'500, bench.now_ms()}};
+    scrape({{"c_total,pod=a", 5}, {"c_total,pod=old", 500}, {"c_total,pod=young", 7}},
+           std::span(added).first(second == 10 ? 2 : 0));
   });
   CHECK(total() == 7);
 }
