@@ -71,6 +71,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::string saved_destinations_;
   std::optional<std::string> saved_rules_;  // It is missing until this run has saved them.
   bool is_restored_ = false;
+  MemoryBudget* const memory_ = options().services.find<MemoryBudget>();
   Moment moment_ = Moment::running;
   std::optional<Duration> overlap_max_;
   bool has_found_totals_ = false;
@@ -150,8 +151,7 @@ Duration Aggregate::overlap() const {
 // stored total for an increase of that size, whereas a zero is only a reset.
 Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const Duration age_max = std::max<Duration>(stale_after, 5min) + interval;
-  auto* const memory = options().services.find<MemoryBudget>();
-  const uint64_t room = memory != nullptr ? memory->room() : UINT64_MAX;
+  auto fit = Aggregator::Fit::unknown;
   bool has_crashed = false;
   const auto [was_shared, state] = co_await run_blocking(options().executor.blocking(), [&] {
     has_crashed = has_crashed_since_state(options().data_path);
@@ -160,6 +160,10 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
     aggregator_->restore_settled_rules(read_settled_rules(options().data_path));
     aggregator_->restore_passed_series(read_passed_series(options().data_path));
     saved_names_ = read_misleading_names(options().data_path);
+    const uint64_t proven_limit = take_proven_limit(options().data_path);
+    if (memory_ == nullptr || (proven_limit > 0 && proven_limit <= memory_->limit()))
+      fit = Aggregator::Fit::proven;
+    const uint64_t room = fit == Aggregator::Fit::proven ? UINT64_MAX : memory_->room();
     return std::pair(is_state_shared(options().data_path),
                      read_state(options().data_path, age_max, room));
   });
@@ -167,7 +171,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   const std::string_view records = state && !was_shared ? *state : std::string_view();
   const Duration age =
       std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - program_started);
-  aggregator_->restore(records, std::max(overlap() - age, Duration()));
+  aggregator_->restore(records, std::max(overlap() - age, Duration()), fit);
   if (has_crashed || saved_replica_label_ != replica_label_) aggregator_->doubt_pushed_gauges();
   has_found_totals_ = !records.empty();
   if (!has_found_totals_ && overlap() > age)
@@ -365,6 +369,8 @@ Task<Result<>> Aggregate::save(std::string records) {
     const std::string rules = aggregator_->settled_rules();
     if (saved_rules_ != rules && write_settled_rules(folder, rules)) saved_rules_ = rules;
     TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records), moment_));
+    if (moment_ == Moment::stop && memory_ != nullptr && memory_->limit() > 0)
+      (void)write_proven_limit(folder, memory_->limit());
     if (label != saved_replica_label_) TRY(write_replica_label(folder, label));
     saved_replica_label_ = label;
     if (destinations != saved_destinations_) TRY(write_destinations(folder, destinations));

@@ -387,12 +387,53 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate keeps no more totals than it ca
   }
 }
 
+TEST_CASE_FIXTURE(Fixture,
+                  "prometheus.aggregate restores all that a stop under its limit has saved") {
+  start();
+  Values many;
+  for (int i = 0; i < 2000; ++i) many.emplace_back("c_total,pod=a,n=" + std::to_string(i), 1);
+  scrape(many);
+  next_interval();
+  harness.stop();
+  const std::string folder = harness.make_options().data_path;
+  const std::string records = read_state(folder).value();
+  REQUIRE(take_proven_limit(folder) == memory.limit());
+  CHECK(take_proven_limit(folder) == 0);
+  for (const uint64_t earlier_limit : {memory.limit(), 2 * memory.limit()}) {
+    Fixture next_run;
+    next_run.used_bytes = 500'000;
+    const std::string next_folder = next_run.harness.make_options().data_path;
+    REQUIRE(write_state(next_folder, records, Moment::stop));
+    REQUIRE(write_proven_limit(next_folder, earlier_limit));
+    next_run.start();
+    const double restored = next_run.harness.metric("alloy_prometheus_aggregate_input_series");
+    CHECK((restored == 2000) == (earlier_limit == memory.limit()));
+  }
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate leaves room for the buckets of its results") {
   start();
   for (int i = 0; i < 30; ++i)
     scrape("h,pod=a,n=" + std::to_string(i), 8, std::vector<int64_t>(1000, 1));
   CHECK(harness.metric("alloy_prometheus_aggregate_input_series") > 5);
   CHECK(harness.metric("alloy_prometheus_aggregate_input_series") < 20);
+}
+
+TEST_CASE_FIXTURE(Fixture,
+                  "prometheus.aggregate restores histograms that have outgrown their room") {
+  start();
+  for (const size_t buckets : {1U, 1000U})
+    for (int i = 0; i < 30; ++i)
+      scrape("h,pod=a,n=" + std::to_string(i), 8, std::vector<int64_t>(buckets, 1));
+  next_interval();
+  const std::string folder = harness.make_options().data_path;
+  REQUIRE(harness.wait_until([&] { return has_crashed_since_state(folder); }));
+  Fixture next_run;
+  REQUIRE(write_state(next_run.harness.make_options().data_path, read_state(folder).value(),
+                      Moment::stop));
+  next_run.start();
+  next_run.scrape("h,pod=a,n=new", 8, {1});
+  CHECK(next_run.harness.metric("alloy_prometheus_aggregate_input_series") == 30);
 }
 
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate leaves room for the long labels of its results") {

@@ -104,9 +104,10 @@ class Aggregator final : public outgoing::SamplesRelay {
     table_.set_shared_until(time_ms);
   }
 
-  // Adopts the totals from disk, as far as the memory allows. The records must be well-formed.
+  // Adopts well-formed totals from disk: all if they have proven to fit, else what memory allows.
   // Without any, results begin once a predecessor has had the time `overlap` to stop.
-  void restore(std::string_view records, Duration overlap = {});
+  enum class Fit : uint8_t { unknown, proven };
+  void restore(std::string_view records, Duration overlap = {}, Fit fit = Fit::unknown);
   // Says that series of these records may have ended without a trace; see LostMarkers.
   void doubt_pushed_gauges();
   // Counts the samples or adopts the totals in well-formed records of a cluster.

@@ -193,7 +193,7 @@ std::string Aggregator::withhold_contested(Results& results, const Closings& clo
   return contested_problem_;
 }
 
-void Aggregator::restore(std::string_view records, Duration overlap) {
+void Aggregator::restore(std::string_view records, Duration overlap, Fit fit) {
   const MutexLock lock(mutex_);
   begin_batch();
   rules_changed_ms_ = now_ms_;
@@ -204,9 +204,11 @@ void Aggregator::restore(std::string_view records, Duration overlap) {
     mutex_.assume_held();
     if (record.forgotten) table_.note_forgotten(*record.forgotten);
     if (!record.progress) return;
-    // The parts of a classic histogram share their key, and begin at zero together.
-    if (std::exchange(owner_key, record.head.owner_key) != owner_key && memory_ != nullptr)
-      fits = fits && can_close(records.size());
+    // The parts of a classic histogram share their key, and begin at zero together. The estimate
+    // for buckets only keeps new series out: stored ones may have grown since they were admitted.
+    if (std::exchange(owner_key, record.head.owner_key) != owner_key && memory_ != nullptr &&
+        fit == Fit::unknown)
+      fits = fits && can_close(records.size() + table_.bucket_bytes());
     if (!fits) return refuse(1);
     table_.adopt(record, now_ms_, SIZE_MAX);
     std::vector<std::string> names;

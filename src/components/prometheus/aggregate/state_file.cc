@@ -95,6 +95,17 @@ bool is_state_shared(const std::string& folder) {
   return std::filesystem::exists(mark_path(folder), ignored);
 }
 
+Result<> write_proven_limit(const std::string& folder, uint64_t limit) {
+  return replace_private_file(folder + "/memory_limit", std::to_string(limit));
+}
+
+uint64_t take_proven_limit(const std::string& folder) {
+  const std::string text = read_file(folder + "/memory_limit").value_or("");
+  std::error_code ignored;
+  if (!std::filesystem::remove(folder + "/memory_limit", ignored)) return 0;
+  return std::strtoull(text.c_str(), nullptr, 10);
+}
+
 std::string read_replica_label(const std::string& folder) {
   return read_file(folder + "/replica_label").value_or("");
 }

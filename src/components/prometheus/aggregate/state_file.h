@@ -33,6 +33,11 @@ bool has_crashed_since_state(const std::string& folder);
 Result<> mark_state_shared(const std::string& folder);
 bool is_state_shared(const std::string& folder);
 
+// A run that has stopped in order notes its memory limit, under which its totals evidently fit.
+// Only the next start learns it, so that they can't end every start. Others get 0.
+Result<> write_proven_limit(const std::string& folder, uint64_t limit);
+uint64_t take_proven_limit(const std::string& folder);
+
 // The ids of the stored series were made with this `replica_label`.
 std::string read_replica_label(const std::string& folder);
 Result<> write_replica_label(const std::string& folder, std::string_view label);
