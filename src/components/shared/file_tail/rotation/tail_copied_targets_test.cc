@@ -25,6 +25,20 @@ class Truncater final : public LogsReceiver {
   const TestFolder& folder_;
 };
 
+// Returns the target of a.log.1.gz, which knows the target of its log.
+std::shared_ptr<Tail> make_archive_tail(Run& run, const TestFolder& folder) {
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key == folder.key() ? run.tail : nullptr;
+  };
+  const auto settings = std::make_shared<const TailSettings>(
+      TailSettings{.read = {.encoding = "", .compression = Compression::gz},
+                   .is_compressed_target = [](const std::string&) { return true; }});
+  auto tail = std::make_shared<Tail>(run.environment, PositionKey{folder.log + ".1.gz", "{}"},
+                                     run.store.intern(LabelBuilder().labels()), settings);
+  tail->open();
+  return tail;
+}
+
 }  // namespace
 
 TEST_CASE("a file that is about to replace a log is left to the log's target") {
@@ -282,6 +296,30 @@ TEST_CASE("a short copy from before the first read is not read again, however fa
   const auto copy = run.make_tail(PositionKey{folder.log + ".1", "{}"});
   run.read();
   CHECK(run.read_with(*copy) == "one late ");
+}
+
+TEST_CASE("a compressed copy is left to a log that is only about to be read") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  run_steps(folder, {"gzip < a.log > a.log.1.gz"});
+  Run run(folder);
+  const auto archive = make_archive_tail(run, folder);
+  for (const auto& tail : {archive, run.tail, archive}) run.read_with(*tail);
+  CHECK(brief(run.read()) == "[a] ");
+  CHECK(archive->has_begun());
+}
+
+TEST_CASE("an archive of an earlier generation is read although its log begins with its text") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  run_steps(folder, {"gzip < a.log > a.log.1.gz", ": > a.log"});
+  Run run(folder);
+  run.read();
+  folder.let_time_pass();
+  folder.write(many("a"));
+  const auto archive = make_archive_tail(run, folder);
+  for (const auto& tail : {archive, run.tail, archive}) run.read_with(*tail);
+  CHECK(brief(run.read()) == "[a] [a] ");
 }
 
 TEST_CASE("a short copy is left to its log, however late that is truncated") {

@@ -80,10 +80,13 @@ Takeover take_over_copy(const FoundFile& copy, const Tail& log) {
 }
 
 bool begins_like(const Tail& log, std::string_view beginning, int64_t written_ns) {
-  if (const auto mark = log.current(); mark && written_ns < mark->begun_ns()) return false;
   const auto live = open_found(log.key().path);
+  const auto mark = log.current();
+  // A first mark begins later than its text, so only a log that has changed since may be newer.
+  if (!live || (mark && written_ns < std::min(mark->begun_ns(), live->info.modified_ns)))
+    return false;
   std::string text(beginning.size(), '\0');
-  return live && live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
+  return live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
 }
 
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
