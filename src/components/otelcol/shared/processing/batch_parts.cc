@@ -27,13 +27,16 @@ struct Halving {
   size_t parts_max = halved_parts_max;
   int further_left = further_halvings_max;
   size_t refused_items = 0;
-  bool admits_rest = false;  // Queues only check their size until they have taken one part.
 };
+
+bool is_of_client(const otlp::Batch& batch) {
+  return batch.delivery && !batch.delivery->is_stored();
+}
 
 // A client's batch is only halved as far as a small memory limit has lowered its budget. So that
 // limit refuses no more than the usual one, and a client can't ask for more work through halves.
 Halving halving_for(const otlp::Batch& batch) {
-  if (!batch.delivery || batch.delivery->is_stored()) return {};
+  if (!is_of_client(batch)) return {};
   using otlp::RequestBudget;
   const size_t size = std::max<size_t>(batch.encoded.size(), 1);
   const auto parts_for = [](size_t usual, size_t allowed) { return (usual - 1) / allowed + 1; };
@@ -41,15 +44,12 @@ Halving halving_for(const otlp::Batch& batch) {
   const size_t for_size =
       parts_for(size * Offer::working_growth_max,
                 RequestBudget::memory_for_size(size, Offer::working_growth_max));
-  // A client that is refused after the first half may come back as a stranger, and repeat it.
-  return {.parts_max = std::bit_ceil(std::max(for_base, for_size)),
-          .further_left = 0,
-          .admits_rest = batch.delivery->admit() == Admit::within_size};
+  return {.parts_max = std::bit_ceil(std::max(for_base, for_size)), .further_left = 0};
 }
 
 // The halves of the part n have the numbers 2n and 2n + 1.
 Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, size_t number,
-                        Halving& halving) {
+                        Halving& halving, RestOfBatch& rest) {
   Result<> both;
   number *= 2;
   const auto receive_half = [&](const otlp::Part& half) {
@@ -65,11 +65,11 @@ Result<> receive_halves(Receiver<otlp::Batch>& next, const otlp::Batch& batch, s
     });
     if (may_halve && is_too_large(taken)) {
       if (number >= halving.parts_max) --halving.further_left;
-      taken = receive_halves(next, part, number, halving);
+      taken = receive_halves(next, part, number, halving, rest);
     } else if (!taken) {
       halving.refused_items += taken.error().refused_items().value_or(half.items);
     }
-    if (taken && halving.admits_rest) batch.delivery->set_admit(Admit::beyond_size);
+    if (taken) rest.admit();
     if (!taken) both = std::move(taken);
     ++number;
     return both || both.error().kind() == ErrorKind::invalid;
@@ -92,8 +92,8 @@ Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const o
   const bool may_halve = terms_of_whole(batch).may_be_halved;
   Halving halving = halving_for(batch);
   if (!may_halve) halving.refused_items = batch.items;
-  if (may_halve) taken = receive_halves(next, batch, 1, halving);
-  if (halving.admits_rest) batch.delivery->set_admit(Admit::within_size);
+  RestOfBatch rest(is_of_client(batch) ? batch.delivery.get() : nullptr);
+  if (may_halve) taken = receive_halves(next, batch, 1, halving, rest);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
   // The number of a half gives way to that of the whole.
   constexpr std::string_view before_number = "; items that were not passed on: ";
