@@ -22,6 +22,15 @@ loki.process "p" {
   CHECK(found_by_loading("declare \"m\" {\n  m \"x\" { }\n}\n").contains("self reference"));
 }
 
+TEST_CASE("a trial load follows an import within a declare") {
+  CHECK(found_by_loading(R"(
+declare "outer" {
+  import.string "m" { content = `declare "d" { loki.echo "e" { } }` }
+  m.d "x" { }
+}
+outer "o" { })") == "");
+}
+
 TEST_CASE("a trial load blames nothing that depends on the machine or on another component") {
   CHECK(found_by_loading(R"(
 import.git "g" {

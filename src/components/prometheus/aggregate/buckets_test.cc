@@ -49,6 +49,17 @@ TEST_CASE("buckets are merged in their order, and a sum of very many gets a lowe
   }
 }
 
+TEST_CASE("a sum isn't copied for each histogram that is added to it") {
+  Buckets sum = with_buckets({{0, 1}});
+  size_t copied = 0;
+  for (int32_t index = 1; index < 4000; ++index) {
+    const Buckets::Bucket* const before = sum.positive.data();
+    sum.add(with_buckets({{index, 1}}));
+    if (sum.positive.data() != before) copied += sum.positive.size();
+  }
+  CHECK(copied < 4 * sum.positive.size());
+}
+
 TEST_CASE("a single histogram with very many buckets gets a lower resolution too") {
   Buckets::Side many;
   for (int32_t index = 0; index < 50'000; ++index) many.push_back({index, 1});
