@@ -83,10 +83,9 @@ bool begins_like(const Tail& log, std::string_view beginning, int64_t written_ns
   const auto live = open_found(log.key().path);
   const auto mark = log.current();
   // A first mark begins later than its text, so only a log that has changed since may be newer.
-  if (!live || (mark && written_ns < std::min(mark->begun_ns(), live->info.modified_ns)))
-    return false;
+  if (live && mark && written_ns < std::min(mark->begun_ns(), live->info.modified_ns)) return false;
   std::string text(beginning.size(), '\0');
-  return live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
+  return live && live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
 }
 
 // Finds out how much of a compressed target the plain targets have read, or waits for them.
