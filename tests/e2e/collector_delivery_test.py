@@ -286,6 +286,8 @@ class Totals(RulesStory):
 receivers: {{{OTLP.replace('"}', '", include_metadata: true}')}}}
 processors: {{batch: {{timeout: 10ms, metadata_keys: [tenant]}}}}
 connectors:
+  forward:
+  forward/2:
   span_metrics: {{metrics_flush_interval: 50ms}}
   service_graph: {{metrics_flush_interval: 50ms}}
 exporters:
@@ -332,6 +334,21 @@ service:
         self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [otlp_http]},
             metrics/all: {receivers: [otlp, span_metrics, service_graph], exporters: [prometheus]}""")
         self.check_tenants()
+
+    def test_an_exporter_without_tenants_has_one_total_behind_further_connectors(self):
+        self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [forward]},
+            metrics/2: {receivers: [forward], exporters: [forward/2]},
+            metrics/3: {receivers: [forward/2], exporters: [otlp_http, prometheus]}""")
+        self.check_tenants()
+
+    def test_an_exporter_without_tenants_has_one_total_behind_a_connector_of_its_own(self):
+        self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [otlp_http, forward]},
+            metrics/all: {receivers: [forward], exporters: [prometheus]}""")
+        self.check_tenants()
+
+    def test_an_exporter_without_tenants_has_one_total_behind_a_connector_and_batches_for_each_tenant(self):
+        self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [forward]},
+            metrics/all: {receivers: [forward], processors: [batch], exporters: [prometheus]}""")
 
     def test_an_exporter_without_tenants_has_one_total_behind_batches_for_each_tenant(self):
         self.count("metrics: {receivers: [span_metrics, service_graph], processors: [batch], exporters: [prometheus]}")

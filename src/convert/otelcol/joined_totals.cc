@@ -39,6 +39,11 @@ std::set<std::string> readers_in(const YamlNode& root, std::string_view section)
   return ids;
 }
 
+bool counts_spans(std::string_view connector) {
+  const std::string_view type = find_kind(Section::connector, type_of(connector))->type;
+  return type == "spanmetrics" || type == "servicegraph";
+}
+
 // The exporters of one pipeline, by whether they need the totals of each sender.
 struct DividedExporters {
   YamlNode apart = list_node({}, 0);
@@ -53,12 +58,25 @@ class TotalsJoiner {
         processors_(readers_in(root, "processors")),
         exporters_(readers_in(root, "exporters")) {
     exporters_.merge(readers_in(root, "connectors"));
-    if (exporters_.empty() && processors_.empty()) return;
-    // Any connector may lead to one of them.
-    for (const YamlMember& each : member_or_null(root, "connectors").members)
-      exporters_.insert(each.key);
   }
 
+  // What a connector needs depends on the connectors behind it, so those are settled first.
+  void join_from(const std::string& first) {
+    std::vector<std::pair<std::string, bool>> waiting = {{first, false}};
+    while (!waiting.empty()) {
+      const auto [id, is_due] = waiting.back();
+      waiting.pop_back();
+      if (is_due) join({id, settings_of(id)->line, *settings_of(id)});
+      if (!seen_.insert(id).second || settings_of(id) == nullptr) continue;
+      waiting.emplace_back(id, true);
+      for (size_t i = 0; i < pipelines().size(); ++i) {
+        if (!contains(ids(i, "receivers"), id, &YamlNode::text)) continue;
+        for (const YamlNode& next : ids(i, "exporters")) waiting.emplace_back(next.text, false);
+      }
+    }
+  }
+
+ private:
   void join(YamlMember connector) {
     std::vector<std::pair<size_t, DividedExporters>> behind;
     bool is_needed_apart = false;
@@ -70,11 +88,18 @@ class TotalsJoiner {
       is_grouped |= divided.has_grouping_batch;
       if (!divided.joined.items.empty()) behind.emplace_back(i, std::move(divided));
     }
-    if (behind.empty() || !(is_needed_apart || is_grouped)) return;
     const std::string id = connector.key;
+    if (is_needed_apart) exporters_.insert(id);
+    if (is_grouped) grouping_connectors_.insert(id);
+    // Of the connectors that only pass data on, the others name their pipelines and can't be
+    // copied.
+    const bool is_changed = counts_spans(id) ? is_needed_apart || is_grouped
+                                             : is_needed_apart && type_of(id) == "forward";
+    if (behind.empty() || !is_changed) return;
     const std::string copy = is_needed_apart ? id + "/@joined" : id;
     connector.key = copy;
-    Settings(connector.value).set_default("join_senders", "true");
+    seen_.insert(copy);
+    if (counts_spans(id)) Settings(connector.value).set_default("join_senders", "true");
     add_member(Settings(root_).at("connectors"), std::move(connector));
     if (!is_needed_apart) return;
     for (size_t i = 0; i < pipelines().size(); ++i)
@@ -97,7 +122,9 @@ class TotalsJoiner {
     }
   }
 
- private:
+  const YamlNode* settings_of(std::string_view connector) const {
+    return member_or_null(root_, "connectors").find(connector);
+  }
   std::vector<YamlMember>& pipelines() {
     return Settings(root_).at("service").at("pipelines").node().members;
   }
@@ -119,6 +146,7 @@ class TotalsJoiner {
     for (const YamlNode& id : member_or_null(pipeline, "exporters").items) {
       const bool is_apart = is_read || (!is_forgotten && exporters_.contains(id.text));
       (is_apart ? divided.apart : divided.joined).items.push_back(id);
+      divided.has_grouping_batch |= grouping_connectors_.contains(id.text);
     }
     return divided;
   }
@@ -134,17 +162,17 @@ class TotalsJoiner {
   YamlNode& root_;
   // These are the ids of the components that use the sender's identity.
   const std::set<std::string> processors_;
-  std::set<std::string> exporters_;
+  std::set<std::string> exporters_;            // A connector counts if it leads to one of them.
+  std::set<std::string> grouping_connectors_;  // They lead to a batch for each sender.
+  std::set<std::string> seen_;
 };
 
 }  // namespace
 
 void join_totals_without_tenants(YamlNode& root) {
   TotalsJoiner joiner(root);
-  for (const YamlMember& connector : std::vector(member_or_null(root, "connectors").members)) {
-    const std::string_view type = find_kind(Section::connector, type_of(connector.key))->type;
-    if (type == "spanmetrics" || type == "servicegraph") joiner.join(connector);
-  }
+  for (const YamlMember& connector : std::vector(member_or_null(root, "connectors").members))
+    if (counts_spans(connector.key)) joiner.join_from(connector.key);
 }
 
 }  // namespace alloy::convert::otelcol
