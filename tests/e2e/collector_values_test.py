@@ -6,7 +6,7 @@ import unittest
 import unittest.mock
 import urllib.parse
 
-from collector_files_test import Recorder
+from collector_files_test import OTLP, Recorder
 from collector_rules_test import ONE_LOG, RulesStory, pipeline, values
 from collector_test import NO_METRICS, attributes
 from kubernetes_api import KubernetesApi
@@ -82,6 +82,31 @@ class Files(RulesStory):
         self.run_collector(self.receiver("max_log_size_behavior: truncate, multiline: {line_start_pattern: ^A}"), NO_METRICS)
         self.assertEqual(self.bodies_until("A end")[:4], ["A 23456789", "A 2 is lon", "A 3\nx", "A end"])
 
+    def check_offsets(self, settings, text, expected, more=(b"", {})):
+        def offsets():
+            return {each["body"]["stringValue"]: int(values(each)["log.file.record_offset"])
+                    for each in self.written("new/out", "resourceLogs", "scopeLogs", "logRecords")}
+        (self.folder / "in").write_bytes(text)
+        self.run_collector(self.receiver(f"include_file_record_offset: true, {settings}"), NO_METRICS)
+        eventually(lambda: offsets() == expected)
+        with (self.folder / "in").open("ab") as log:
+            log.write(more[0])
+        eventually(lambda: offsets() == expected | more[1])
+
+    def test_the_offset_of_a_line_counts_all_bytes_before_it(self):
+        self.check_offsets("", "a\n\n  \u00e4\r\n0123456789xy\nb\n".encode(), {"a": 0, "\u00e4": 3, "0123456789": 9, "xy": 19, "b": 22},
+                           (b"c\nd\n", {"c": 24, "d": 26}))
+
+    def test_the_offset_of_several_lines_is_that_of_the_first_also_in_a_later_batch(self):
+        self.check_offsets("force_flush_period: 1h, multiline: {line_start_pattern: ^A, omit_pattern: true}",
+                           b"A1\r\nx\r\nA2\nA3\r\n", {"1\r\nx": 0, "2": 7}, (b"y\nA4\nA5\n", {"3\r\ny": 10, "4": 16}))
+
+    def test_offsets_in_a_decoded_file_or_with_a_wrong_value_are_a_warning(self):
+        for value in ("true, encoding: utf-16le", "maybe"):
+            status, said = self.check(self.receiver(f"include_file_record_offset: {value}").replace("[health_check]", "[]"))
+            self.assertEqual(status, 0, said)
+            self.assertIn("(Warning)", said)
+
     def check_lines_of_windows(self, settings, expected, encoding="utf-8"):
         (self.folder / "in").write_bytes("A 1\r\nx;\r\nA 2;\r\n".encode(encoding))
         self.run_collector(self.receiver(f"encoding: {encoding}, {settings}"), NO_METRICS)
@@ -149,6 +174,42 @@ class Files(RulesStory):
         status, said = self.check(self.receiver("max_log_size_behavior: cut").replace("[health_check]", "[]"))
         self.assertEqual(status, 0, said)
         self.assertRegex(said, "Warning.*max_log_size_behavior")
+
+
+class Calls(RulesStory):
+    def test_a_client_of_grpc_has_the_name_of_its_choice(self):
+        address = f"127.0.0.1:{free_port()}"
+        self.run_collector(f"""
+receivers: {{{OTLP}, otlp/grpc: {{protocols: {{grpc: {{endpoint: "{address}", include_metadata: true}}}}}}}}
+processors: {{resource: {{attributes: [{{key: client, from_context: user-agent, action: insert}}]}}}}
+exporters: {{{self.to_file()}, otlp_grpc: {{endpoint: "{address}", tls: {{insecure: true}}, user_agent: edge/1,
+                                          retry_on_failure: {{initial_interval: 50ms}}}}}}
+service:
+  pipelines:
+    logs: {{receivers: [otlp], exporters: [otlp_grpc]}}
+    logs/back: {{receivers: [otlp/grpc], processors: [resource], exporters: [file]}}
+""", NO_METRICS)
+        self.post("logs", ONE_LOG)
+        self.assertEqual(values(eventually(self.batches)[0]["resourceLogs"][0]["resource"]), {"client": "edge/1"})
+
+
+class OwnSpans(RulesStory):
+    def spans_of_a_run(self, sampler):
+        """Returns how many of 20 requests to the web UI have left a span."""
+        (url, requests), port = self.record(), free_port()
+        traces = {"processors": [{"batch": {"exporter": {"otlp": {"protocol": "http/protobuf", "endpoint": url}}}}], **sampler}
+        self.run_collector(pipeline("logs", "nop: ") + "  telemetry: " + json.dumps({"traces": traces, "metrics": {"level": "none"}}),
+                           f"--server.http.listen-addr=127.0.0.1:{port}")
+        eventually(lambda: self.get(port, "/-/ready")[0] == 200)
+        for _ in range(20):
+            self.get(port, "/-/healthy")
+        self.assertEqual(self.collector.stop(), 0)
+        return sum(body.count(b"http.route\x12\x0c\n\n/-/healthy") for _, _, body in requests)
+
+    def test_all_are_kept_unless_a_sampler_says_otherwise(self):
+        self.assertEqual(self.spans_of_a_run({}), 20)
+        for sampler in ({"always_off": None}, {"parent_based": {"root": {"trace_id_ratio_based": {"ratio": 0}}}}):
+            self.assertEqual(self.spans_of_a_run({"sampler": sampler}), 0)
 
 
 class Resources(RulesStory):

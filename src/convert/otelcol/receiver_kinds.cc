@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/ascii.h"
+#include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/kinds.h"
@@ -152,6 +153,11 @@ void reshape_file_behaviors(Settings settings) {
   const std::string_view given = settings.node().text_of("max_log_size_behavior");
   if (given != "split" && given != "truncate" && !has_variable(given))
     settings.remove("max_log_size_behavior");
+  // The component knows no offsets in a file that it decodes, and releases run such settings too.
+  constexpr std::string_view verbatim[] = {"",         "utf-8",     "UTF-8",    "ascii",
+                                           "us-ascii", "utf-8-raw", "utf8-raw", "nop"};
+  if (!contains(verbatim, settings.node().text_of("encoding")))
+    settings.remove("include_file_record_offset");
 }
 
 void reshape_file_stats(Settings settings) {

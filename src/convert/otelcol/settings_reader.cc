@@ -102,7 +102,8 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
       find_missing_setting(component_, member.key).fate == MissingSetting::Fate::left_out)
     return report_missing(member);
   // Configurations with mistakes in these run with releases that leave them out.
-  const bool was_left_out = member.key == "response_headers" ||
+  const bool was_left_out = member.key == "response_headers" || member.key == "user_agent" ||
+                            member.key == "include_file_record_offset" ||
                             (member.key == "cors" && !component_.starts_with("receiver/"));
   if (!was_left_out || wiring_ != Wiring::as_collector) return read_field(member, field, into);
   SourceReader lenient;

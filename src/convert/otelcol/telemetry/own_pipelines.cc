@@ -10,6 +10,7 @@
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/telemetry/metric_views.h"
 #include "convert/otelcol/value_parts.h"
+#include "text/number_text.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -73,6 +74,28 @@ std::optional<YamlNode> delta_settings(const YamlNode& otlp, Diagnostics& diagno
   processor.at("exclude").set("match_type", text_node("regexp"));
   processor.at("exclude").set("metrics", list_node({"^otelcol_process_"}, otlp.line));
   return node;
+}
+
+// Returns the share of traces that the sampler keeps, or nothing if no share describes it. Each of
+// our traces begins here, so only the root of `parent_based` is asked.
+std::optional<double> fraction_of(const YamlNode& sampler) {
+  if (sampler.is_null()) return 1;
+  if (sampler.members.size() != 1) return std::nullopt;
+  const std::string& name = sampler.members.front().key;
+  const YamlNode& settings = sampler.members.front().value;
+  if (name == "always_on") return 1;
+  if (name == "always_off") return 0;
+  if (name == "parent_based") return fraction_of(member_or_null(settings, "root"));
+  if (name != "trace_id_ratio_based") return std::nullopt;
+  const YamlNode& ratio = member_or_null(settings, "ratio");
+  return ratio.is_null() ? 1 : parse_double(ratio.text);
+}
+
+// A sampler that stays in `traces` is reported later.
+void take_sampler(Settings traces, Settings receiver) {
+  const auto fraction = fraction_of(member_or_null(traces.node(), "sampler"));
+  if (fraction) traces.remove("sampler");
+  receiver.set("fraction", text_node(fmt::format("{}", fraction.value_or(1))));
 }
 
 struct OwnSignal {
@@ -154,7 +177,10 @@ void add_own_pipelines(YamlNode& root, Diagnostics& diagnostics) {
         if (!add_own_pipeline(Settings(root), signal, list->items[i], i + 1, diagnostics))
           others.push_back(list->items[i]);
       }
+      const bool is_pushed = others.size() < list->items.size();
       list->items = std::move(others);
+      if (is_pushed && signal.name == "traces")
+        take_sampler(part, Settings(root).at("receivers").at("@own_traces"));
     });
   }
   *Settings(root).at("service").find("telemetry") = std::move(telemetry);
@@ -200,8 +226,11 @@ void build_own_logs(const Substitution& s) {
 }
 
 void build_own_traces(const Substitution& s) {
-  config_block(s.others, "tracing")
-      .set("write_to", Expression{fmt::format("[{}.input]", s.component.id())});
+  Draft& tracing = config_block(s.others, "tracing");
+  const double fraction = parse_double(s.settings.text_of("fraction")).value_or(1);
+  tracing.set("sampling_fraction",
+              Expression{fmt::format("{:.9f}", fraction > 0 ? std::min(fraction, 1.0) : 0.0)});
+  tracing.set("write_to", Expression{fmt::format("[{}.input]", s.component.id())});
 }
 
 }  // namespace alloy::convert::otelcol

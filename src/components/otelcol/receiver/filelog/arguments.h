@@ -91,6 +91,7 @@ struct Arguments {
   Duration force_flush_period = 500ms;
   bool delete_after_read = false;
   bool include_file_record_number = false;
+  bool include_file_record_offset = false;
   std::string compression;
   bool acquire_fs_lock = false;
   bool file_cache_advise = false;
@@ -144,6 +145,10 @@ struct Arguments {
         optional<&T::include_file_record_number>(
             "include_file_record_number",
             "Whether to add the attribute log.file.record_number, which counts from the start."),
+        optional<&T::include_file_record_offset>(
+            "include_file_record_offset",
+            "Whether to add log.file.record_offset, the number of bytes before the record.")
+            .ours(),
         optional<&T::compression>(
             "compression",
             "Compression of the files: gzip, auto (by the suffix .gz), or empty for none."),
@@ -186,7 +191,14 @@ struct Arguments {
   // Checks the arguments beyond their types.
   Result<> check() const;
   std::vector<FieldError> check_strictly() const {
-    return operators::check_strictly("operators", operators);
+    auto errors = operators::check_strictly("operators", operators);
+    if (include_file_record_offset && !has_offsets())
+      errors.push_back({"include_file_record_offset", "it has no effect with this encoding"});
+    return errors;
+  }
+  // A line that was decoded no longer has the size that it has in its file.
+  bool has_offsets() const {
+    return include_file_record_offset && operators::decoded_encoding(encoding).empty();
   }
 };
 

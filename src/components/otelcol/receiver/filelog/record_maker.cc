@@ -7,7 +7,6 @@
 #include "components/otelcol/receiver/filelog/cut_character.h"
 #include "components/otelcol/shared/operators/batch_encoding.h"
 #include "components/otelcol/shared/telemetry_builder.h"
-#include "components/shared/line_joiner.h"
 #include "components/shared/outgoing/storage/stored_data.h"
 #include "schema/encode.h"
 
@@ -64,6 +63,7 @@ Result<> RecordMaker::update(const Arguments& arguments) {
   TRY(rules->attributes, compile_all(arguments.attributes));
   TRY(rules->resource, compile_all(arguments.resource));
   rules->has_memory = rules->pattern || rules->chain->flush_interval();
+  rules->has_offsets = arguments.has_offsets();
   std::vector<Arguments> single_operators;
   for (const auto& each : arguments.operators) single_operators.emplace_back().operators = {each};
   announce_rules(outgoing::digests_of(single_operators), arguments.output.logs);
@@ -146,38 +146,6 @@ Result<> RecordMaker::count_earlier(const FilePlace& place, const Source& source
   return {};
 }
 
-void RecordMaker::end_record(Source& source, const Rules& rules, Batch& batch,
-                             std::vector<Entry>& entries) const {
-  if (!trim(source.text).empty()) add_with_returns(source.text, source, rules, batch, entries);
-  for (Part& part : std::exchange(source.parts, {}))
-    if (part.delivery) batch.released.push_back(std::move(part.delivery));
-  source.text.clear();
-  source.had_return = std::vector<bool>();
-  source.is_truncated = false;
-}
-
-void RecordMaker::recount(Source& source) {
-  held_bytes_ += source.text.size() - std::exchange(source.counted, source.text.size());
-  if (source.text.capacity() > 4 * source.text.size()) source.text.shrink_to_fit();
-}
-
-// The record that has been quiet for longest is the most likely to be complete.
-void RecordMaker::limit_held(const Rules& rules, Batch& batch, std::vector<Entry>& entries) {
-  auto* const memory = options_.services.find<MemoryBudget>();
-  const auto record_bytes_max = static_cast<size_t>(rules.arguments.max_log_size.bytes);
-  while (!sources_.empty() && holds_too_much(held_bytes_, record_bytes_max, memory)) {
-    Source& quietest =
-        *std::ranges::min_element(sources_, {}, [](const auto& each) {
-           return each.second->counted > 0 ? each.second->grown_at : SteadyTime::max();
-         })->second;
-    // The rest may still wait with the rules before an update.
-    if (quietest.counted == 0) return;
-    ended_early_.add();
-    end_record(quietest, rules, batch, entries);
-    recount(quietest);
-  }
-}
-
 void RecordMaker::add_attributes(const Rules& rules, Entry& entry, Scratch& scratch) const {
   const auto add = [&](const auto& texts, otlp::Attributes& into) {
     for (const auto& [key, text] : texts) {
@@ -189,20 +157,8 @@ void RecordMaker::add_attributes(const Rules& rules, Entry& entry, Scratch& scra
   add(rules.resource, entry.resource);
 }
 
-void RecordMaker::add_with_returns(std::string_view record, Source& source, const Rules& rules,
-                                   Batch& batch, std::vector<Entry>& entries) const {
-  auto at = static_cast<size_t>(record.data() - source.text.data());
-  if (at >= source.had_return.size()) return add_record(record, source, rules, batch, entries);
-  std::string whole;
-  for (const char c : record) {
-    if (at < source.had_return.size() && source.had_return[at++]) whole += '\r';
-    whole += c;
-  }
-  add_record(whole, source, rules, batch, entries);
-}
-
-void RecordMaker::add_record(std::string_view text, Source& source, const Rules& rules,
-                             Batch& batch, std::vector<Entry>& entries) const {
+void RecordMaker::add_record(std::string_view text, int64_t offset, Source& source,
+                             const Rules& rules, Batch& batch, std::vector<Entry>& entries) const {
   if (std::exchange(source.is_truncated, false)) return;
   const Arguments& arguments = rules.arguments;
   std::string valid;
@@ -212,7 +168,7 @@ void RecordMaker::add_record(std::string_view text, Source& source, const Rules&
     return is_line || source.only_counts ? body : batch.scratch.keep(body);
   };
   if (arguments.encoding == "nop") {
-    return add_entry(AnyValue::bytes(keep(text)), source, rules, batch, entries);
+    return add_entry(AnyValue::bytes(keep(text)), offset, source, rules, batch, entries);
   }
   if (!operators::is_raw_encoding(arguments.encoding) && !is_utf8(text)) {
     valid = text;
@@ -220,6 +176,8 @@ void RecordMaker::add_record(std::string_view text, Source& source, const Rules&
     valid = valid_utf8(valid);
     text = valid;
   }
+  const char* const begin = text.data();
+  const int64_t begin_in_file = offset;
   if (!arguments.preserve_leading_whitespaces)
     text.remove_prefix(std::min(text.find_first_not_of(record_blanks), text.size()));
   if (!arguments.preserve_trailing_whitespaces && !rules.chain->is_cut_line(text))
@@ -229,13 +187,14 @@ void RecordMaker::add_record(std::string_view text, Source& source, const Rules&
   while (!text.empty()) {
     const std::string_view piece = operators::piece_of(text, bytes_max);
     text.remove_prefix(piece.size());
-    add_entry(AnyValue::text(keep(piece)), source, rules, batch, entries);
+    add_entry(AnyValue::text(keep(piece)), offset, source, rules, batch, entries);
+    offset = begin_in_file + (text.data() - begin);
     if (arguments.max_log_size_behavior == LongRecords::truncate) break;
   }
 }
 
-void RecordMaker::add_entry(AnyValue body, Source& source, const Rules& rules, Batch& batch,
-                            std::vector<Entry>& entries) const {
+void RecordMaker::add_entry(AnyValue body, int64_t offset, Source& source, const Rules& rules,
+                            Batch& batch, std::vector<Entry>& entries) const {
   Progress& file = source.file->now;
   ++file.records;
   if (source.only_counts) return;
@@ -253,11 +212,17 @@ void RecordMaker::add_entry(AnyValue body, Source& source, const Rules& rules, B
     put(batch.scratch, entry.attributes, "log.file.record_number",
         AnyValue::integer(static_cast<int64_t>(file.records)));
   }
+  if (rules.has_offsets) {
+    // A record that has begun before a rotation lies before the beginning of this file.
+    put(batch.scratch, entry.attributes, "log.file.record_offset",
+        AnyValue::integer(std::max<int64_t>(offset, 0)));
+  }
   add_attributes(rules, entry, batch.scratch);
 }
 
 void RecordMaker::add_line(std::string_view line, Source& source, const Rules& rules, Batch& batch,
                            std::vector<Entry>& entries) {
+  const int64_t offset = std::exchange(source.line_end, source.line_end + std::ssize(line) + 1);
   const bool has_return = line.ends_with('\r') && rules.arguments.encoding != "nop";
   if (has_return) line.remove_suffix(1);
   if (Progress& file = source.file->now; file.facts == nullptr) {
@@ -269,7 +234,7 @@ void RecordMaker::add_line(std::string_view line, Source& source, const Rules& r
   }
   if (!rules.pattern) {
     const size_t before = entries.size();
-    add_record(line, source, rules, batch, entries);
+    add_record(line, offset, source, rules, batch, entries);
     for (Entry& entry : std::span(entries).subspan(before)) entry.origin.line = line;
     return;
   }
@@ -286,45 +251,19 @@ void RecordMaker::add_line(std::string_view line, Source& source, const Rules& r
     add_joined(source, rules, batch, entries);
 }
 
-void RecordMaker::add_joined(Source& source, const Rules& rules, Batch& batch,
-                             std::vector<Entry>& entries) {
-  if (std::exchange(source.unsearched, 0) == 0) return;
-  const auto release = [&](size_t bytes) {
-    while (bytes > 0 && !source.parts.empty()) {
-      auto& [size, delivery, line] = source.parts.front();
-      line = {};  // It can't be read again by itself once a record has a part of it.
-      if (delivery && delivery != batch.delivery &&
-          (batch.released.empty() || batch.released.back() != delivery))
-        batch.released.push_back(delivery);
-      const size_t taken = std::min(size, bytes);
-      size -= taken;
-      bytes -= taken;
-      if (size == 1) delivery = nullptr;  // Only the newline is left.
-      if (size == 0) source.parts.pop_front();
-    }
-  };
-  std::string_view rest = source.text;
-  if (source.is_truncated && rules.pattern->is_at_start(rest)) source.is_truncated = false;
-  while (const auto record = rules.pattern->take(rest))
-    add_with_returns(*record, source, rules, batch, entries);
-  if (rest.size() > static_cast<size_t>(rules.arguments.max_log_size.bytes)) {
-    add_with_returns(rest, source, rules, batch, entries);
-    source.is_truncated = rules.arguments.max_log_size_behavior == LongRecords::truncate;
-    rest = {};
-  }
-  const size_t taken = source.text.size() - rest.size();
-  release(taken);
-  source.text.erase(0, taken);
-  auto& marks = source.had_return;
-  const auto marks_taken = static_cast<ptrdiff_t>(std::min(taken, marks.size()));
-  if (marks_taken > 0) marks = std::vector<bool>(marks.begin() + marks_taken, marks.end());
-}
-
 void RecordMaker::add_lines(const LogBatch& lines, const FilePlace& place, Source& source,
                             const Rules& rules, Batch& batch, std::vector<Entry>& entries) {
   source.file->before = source.file->now;
   source.file->now.offset = place.end;
-  for (const LogEntry& line : lines.entries) add_line(line.line, source, rules, batch, entries);
+  // The first line may have a part from the file before, so the others are measured from the end.
+  const auto others = lines.entries.subspan(1);
+  source.line_end = place.begin;
+  add_line(lines.entries.front().line, source, rules, batch, entries);
+  if (rules.has_offsets && !others.empty()) {
+    source.line_end = place.end;
+    for (const LogEntry& line : others) source.line_end -= std::ssize(line.line) + 1;
+  }
+  for (const LogEntry& line : others) add_line(line.line, source, rules, batch, entries);
   add_joined(source, rules, batch, entries);
   std::vector<DeliveryPointer> holds;
   std::deque<Part>& parts = source.parts;

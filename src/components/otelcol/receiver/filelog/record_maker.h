@@ -56,6 +56,7 @@ class RecordMaker final : public LogsReceiver,
     std::vector<std::pair<std::string, operators::Interpolation>> attributes;
     std::vector<std::pair<std::string, operators::Interpolation>> resource;
     bool has_memory = false;  // Records may wait for others.
+    bool has_offsets = false;
   };
   using RulesPointer = std::shared_ptr<const Rules>;
 
@@ -82,6 +83,7 @@ class RecordMaker final : public LogsReceiver,
     uint64_t path_hash = std::hash<std::string>()(path);
     std::map<std::weak_ptr<const void>, File, std::owner_less<>> files;
     File* file = nullptr;  // The last lines were its.
+    int64_t line_end = 0;  // It is the offset behind the last line and its newline.
     bool only_counts = false;
     bool is_truncated = false;  // The text is the rest of a record that has been passed on.
     // Lines that belong to a record which may go on, and whose they are.
@@ -95,6 +97,10 @@ class RecordMaker final : public LogsReceiver,
     std::array<std::string, 2> cut_characters;  // They are those of stdout and stderr.
     SteadyTime grown_at;
     SteadyTime used_at;
+
+    // Returns how many bytes the text between these positions has in the file.
+    int64_t bytes_in_file(size_t begin, size_t end) const;
+    int64_t offset_of_text() const { return line_end - bytes_in_file(0, text.size()); }
   };
   using Sources = std::map<std::string, std::shared_ptr<Source>, std::less<>>;  // By path.
   // Encoded records that were refused temporarily.
@@ -125,12 +131,12 @@ class RecordMaker final : public LogsReceiver,
   void add_joined(Source& source, const Rules& rules, operators::Batch& batch,
                   std::vector<operators::Entry>& entries);
   // `record` is a part of the source's text.
-  void add_with_returns(std::string_view record, Source& source, const Rules& rules,
+  void add_with_returns(std::string_view record, int64_t offset, Source& source, const Rules& rules,
                         operators::Batch& batch, std::vector<operators::Entry>& entries) const;
-  void add_record(std::string_view text, Source& source, const Rules& rules,
+  void add_record(std::string_view text, int64_t offset, Source& source, const Rules& rules,
                   operators::Batch& batch, std::vector<operators::Entry>& entries) const;
-  void add_entry(otlp::AnyValue body, Source& source, const Rules& rules, operators::Batch& batch,
-                 std::vector<operators::Entry>& entries) const;
+  void add_entry(otlp::AnyValue body, int64_t offset, Source& source, const Rules& rules,
+                 operators::Batch& batch, std::vector<operators::Entry>& entries) const;
   void add_attributes(const Rules& rules, operators::Entry& entry, Scratch& scratch) const;
   // Finishes records that have waited long enough by now, in the `former` sources if there are any.
   void finish_waiting(const RulesPointer& rules, const Sources* former, SteadyTime now,

@@ -46,7 +46,7 @@ Result<net::grpc::ClientOptions> GrpcClientSettings::options(std::string_view en
       return fail("the credentials require transport level security (use TLS)");
     }
   }
-  options.user_agent = otlp_user_agent(identity);
+  options.user_agent = user_agent.empty() ? otlp_user_agent(identity) : user_agent;
   for (const auto& [name, value] : headers) {
     // gRPC's metadata has no capitals.
     options.metadata.add(ascii::lower(name), value);

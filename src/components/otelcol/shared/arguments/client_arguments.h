@@ -69,6 +69,7 @@ struct GrpcClientSettings {
   std::map<std::string, std::string> headers;
   std::string balancer_name = "round_robin";
   std::string authority;
+  std::string user_agent;
   AuthHandlerPointer auth;
 
   static constexpr auto schema() {
@@ -88,6 +89,8 @@ struct GrpcClientSettings {
         optional<&T::authority>("authority",
                                 "Name of the server in calls and in its certificate; by default, "
                                 "`tls.server_name` or the address."),
+        optional<&T::user_agent>("user_agent", "Name of the client in calls; by default, Alloy's.")
+            .ours(),
         optional<&T::auth>("auth", "Credentials: the handler of an otelcol.auth component."));
   }
   bool operator==(const GrpcClientSettings&) const = default;
