@@ -2,6 +2,7 @@
 import re
 import socket
 import ssl
+import tempfile
 import threading
 import unittest
 
@@ -21,21 +22,27 @@ COUNTERS = {"loki.source.syslog": "loki_source_syslog_entries_total",
 
 
 class Containers(Server):
-    """Is a Docker engine. Each container has written so many lines, and goes on running."""
+    """Is a Docker engine and an API server of Kubernetes. Each container has written so many lines, and goes on running."""
 
-    def __init__(self, lines):
+    def __init__(self, lines, line):
         self.closing = closing = threading.Event()
-        log = b"".join(b"2026-01-01T00:00:00.%09dZ " % i + LINE for i in range(lines))
+        self.followed = followed = set()
+        log = b"".join(b"2026-01-01T00:00:00.%09dZ " % i + line for i in range(lines))
 
         class Handler(Quiet):
             def do_HEAD(self):
                 self.answer(200, b"")
 
             def do_GET(self):
-                if "/logs?" not in self.path:
+                if "limitBytes" in self.path:
+                    return self.answer(200, log[:64])
+                if "/pods/" in self.path and "/log?" not in self.path:
+                    return self.answer(403, b"{}", "application/json")
+                if not re.search(r"/logs?\?", self.path):
                     return self.answer(200, b'{"State": {"Running": true}, "Config": {"Tty": true}}', "application/json")
                 self.send_response(200)
                 self.end_headers()
+                followed.add(self.path.split("?")[0])
                 self.wfile.write(log)
                 return closing.wait()
         super().__init__(Handler)
@@ -85,21 +92,38 @@ class ManyConnections(Story):
         eventually(lambda: self.alloy.metric_sum(COUNTERS["otelcol.receiver.tcplog"]) == CONNECTIONS, 120, "all lines to be taken")
         self.assertLess(peak_bytes(self.alloy.child.pid), LIMIT)
 
-    def read_containers(self, count, lines, limit):
-        engine = self.enter(Containers(lines))
+    def follow(self, engine, count, limit, kind="docker", writers=WRITERS):
         self.addCleanup(engine.closing.set)
-        targets = ",".join(f'{{__meta_docker_container_id = "{i}", number = "{i}"}}' for i in range(count))
-        config = WRITERS.replace("CLOSED", str(free_port())) + f'''loki.source.docker "a" {{
-          host = "http://127.0.0.1:{engine.port}"
+        targets = ",".join(f'{{__meta_docker_container_id = "{i}", number = "{i}", __pod_namespace__ = "n", __pod_name__ = "p{i}", '
+                           f'__pod_container_name__ = "c", __pod_uid__ = "u{i}"}}' for i in range(count))
+        server = {"docker": 'host = "%s"', "kubernetes": 'client { api_server = "%s" }'}[kind] % f"http://{engine.address}"
+        config = writers.replace("CLOSED", str(free_port())) + f'''loki.source.{kind} "a" {{
+          {server}
           targets = [{targets}]
           forward_to = [loki.write.a.receiver]
         }}'''
-        alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={limit}"]))
+        return self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"], wrap=["env", f"GOMEMLIMIT={limit}"]))
+
+    def read_containers(self, count, lines, limit):
+        alloy = self.follow(self.enter(Containers(lines, LINE)), count, limit)
         eventually(lambda: alloy.metric_sum("alloy_writer_received_entries_total") == count * lines, 120, "all lines to be taken")
         return alloy
 
     def test_the_backlogs_of_many_containers_arrive_although_they_fill_the_memory(self):
         self.read_containers(250, 1000, "48MiB")
+
+    def test_backlogs_of_long_lines_wait_for_a_full_queue_within_the_limit(self):
+        small_queue = WRITERS.replace('CLOSED/" }', 'CLOSED/"\nbatch_size = "1KiB"\nqueue_config { capacity = "2KiB" }\n}').replace("{ url", "{\nurl")
+        for kind in ("docker", "kubernetes"):
+            with self.subTest(kind):
+                engine = self.enter(Containers(4, b"x" * 60_000 + b"\n"))
+                alloy = self.follow(engine, 250, LIMIT, kind, small_queue)
+                eventually(lambda: len(engine.followed) == 250, 60, "all logs to be asked for")
+                # Only a fault can make the peak too high, so a look that comes too early can't fail the test.
+                peaks = []
+                eventually(lambda: peaks.append(peak_bytes(alloy.child.pid)) or len(peaks) > 3 and peaks[-1] - peaks[-4] < MIB, what="a rest", step=0.2)
+                self.assertLess(peaks[-1], LIMIT)
+                self.assertEqual(alloy.stop(), 0)
 
     def test_the_containers_of_a_node_are_read_although_the_program_alone_fills_the_memory(self):
         self.read_containers(100, 1, "8MiB")

@@ -223,7 +223,10 @@ Task<Result<>> Docker::refresh_at_events(std::shared_ptr<net::AnswerStream> even
                                          TargetSink* sink, StopToken stop) {
   Clock& clock = context().clock;
   for (std::optional<SteadyTime> again;;) {
-    CO_TRY(const auto news, co_await events->read_until(&clock, again, stop));
+    std::optional<std::string> news;
+    if (co_await events->await_bytes(&clock, again, stop)) {
+      CO_TRY(news, co_await events->read(stop));
+    }
     if (news && news->empty()) co_return Result<>();
     if (events->status() != 200) continue;
     sink->publish_promptly();

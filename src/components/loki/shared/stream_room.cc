@@ -7,72 +7,103 @@
 namespace alloy::loki {
 namespace {
 
-// Unread bytes are copied into lines and batches, so they get only a small part of the limit.
-constexpr uint64_t limit_per_unread_byte = 32;
+// Bytes are copied into lines and batches, so they get only a small part of the limit.
+constexpr uint64_t limit_per_byte = 32;
 constexpr uint64_t limit_per_turn = 16 << 20;
 constexpr uint64_t turns_min = 2;
+// Nearly every read ends within a line, so only longer rests count.
+constexpr size_t counted_open_bytes_min = 16 << 10;
 // A line that is in the log already ends much sooner. Other lines may stay open for a minute.
 constexpr Duration stuck_after = 2s;
-constexpr Duration look_interval = 10ms;
+constexpr Duration look_interval = 100ms;
+
+uint64_t limit_of(const MemoryBudget* memory) {
+  return memory != nullptr && memory->limit() > 0 ? memory->limit() : UINT64_MAX;
+}
 
 }  // namespace
 
 StreamRoom::StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_bytes_max)
-    : limit_(memory != nullptr && memory->limit() > 0 ? memory->limit() : UINT64_MAX),
+    : share_bytes_(limit_of(memory) / limit_per_byte),
       unread_bytes_max_(unread_bytes_max),
       clock_(clock),
-      free_turns_(std::max(limit_ / limit_per_turn, turns_min)) {}
+      free_turns_(std::max(limit_of(memory) / limit_per_turn, turns_min)) {}
 
-StreamRoom::Seat::Seat(StreamRoom& room) : room_(room) { ++room_.seats_; }
+size_t StreamRoom::unread_bytes_per_seat() const {
+  return std::clamp<uint64_t>(share_bytes_ / seats_, unread_bytes_min, unread_bytes_max_);
+}
+
+StreamRoom::Seat::Seat(StreamRoom& room, net::AnswerStream& stream) : room_(room), stream_(stream) {
+  const MutexLock lock(room_.mutex_);
+  ++room_.seats_;
+}
 
 StreamRoom::Seat::~Seat() {
-  end_delivery();
-  end_turn();
+  const MutexLock lock(room_.mutex_);
+  release(0);
   --room_.seats_;
 }
 
-Task<bool> StreamRoom::Seat::admit(net::AnswerStream* stream, size_t open_bytes, StopToken stop) {
-  end_delivery();
-  const uint64_t share = room_.limit_ / limit_per_unread_byte / room_.seats_;
-  stream->set_unread_max(std::clamp<uint64_t>(share, unread_bytes_min, room_.unread_bytes_max_));
-  if (open_bytes <= joined_bytes_short) {
-    end_turn();
-    co_return true;
+Task<> StreamRoom::Seat::admit(size_t bytes, StopToken stop) {
+  for (bool is_queued = false; bytes > 0; is_queued = true) {
+    Duration pause = Duration::max();
+    {
+      const MutexLock lock(room_.mutex_);
+      std::list<Seat*>& waiting = room_.waiting_;
+      if (!is_queued) waiting.push_back(this);
+      // Those before it may wait for the line that has the turn.
+      if (has_turn_ || stop.stop_requested() || (waiting.front() == this && may_read())) {
+        waiting.erase(std::ranges::find(waiting, this));
+        if (!waiting.empty()) waiting.front()->is_first_.notify();
+        room_.delivering_turns_ += has_turn_ && in_hand_bytes_ == 0;
+        // More may have arrived meanwhile.
+        if (is_queued) bytes = std::max(bytes, room_.unread_bytes_per_seat());
+        room_.in_hand_bytes_ += bytes;
+        in_hand_bytes_ += bytes;
+        admitted_at_ = room_.clock_.steady();
+        if (is_queued) patient_until_ = admitted_at_ + stuck_after;
+        co_return;
+      }
+      if (waiting.front() == this) pause = look_interval;
+    }
+    co_await is_first_.wait(stop, pause);
   }
-  Clock& clock = room_.clock_;
-  while (!take_turn()) {
-    if (room_.delivering_turns_ == 0 && clock.steady() >= room_.last_turn_at_.load() + stuck_after)
-      co_return false;
-    if (co_await clock.sleep(look_interval, stop) != Wake::elapsed) break;
-  }
-  co_return true;
 }
 
-void StreamRoom::Seat::begin_delivery() {
-  if (!has_turn_ || delivering_since_) return;
-  delivering_since_ = room_.clock_.steady();
-  ++room_.delivering_turns_;
-}
-
-void StreamRoom::Seat::end_delivery() {
-  const auto since = std::exchange(delivering_since_, std::nullopt);
-  if (!since) return;
-  // After a long wait for the receivers, the line gets its time again.
-  if (const SteadyTime now = room_.clock_.steady(); now - *since > stuck_after / 2)
+bool StreamRoom::Seat::may_read() {
+  if (room_.in_hand_bytes_ >= room_.share_bytes_) return false;
+  if (room_.open_bytes_ < room_.share_bytes_) return true;
+  const SteadyTime now = room_.clock_.steady();
+  if (room_.free_turns_ > 0) {
+    --room_.free_turns_;
     room_.last_turn_at_ = now;
-  --room_.delivering_turns_;
-}
-
-bool StreamRoom::Seat::take_turn() {
-  for (size_t free = room_.free_turns_; !has_turn_ && free > 0;) {
-    room_.last_turn_at_ = room_.clock_.steady();
-    has_turn_ = room_.free_turns_.compare_exchange_weak(free, free - 1);
+    return has_turn_ = true;
   }
-  return has_turn_;
+  // A turn that waits for the receivers isn't stuck.
+  has_passed_turns_ = room_.delivering_turns_ == 0 && now >= room_.last_turn_at_ + stuck_after;
+  return has_passed_turns_;
 }
 
-void StreamRoom::Seat::end_turn() {
-  if (std::exchange(has_turn_, false)) ++room_.free_turns_;
+bool StreamRoom::Seat::keep(size_t open_bytes) {
+  const bool is_cut = std::exchange(has_passed_turns_, false) && open_bytes > joined_bytes_short;
+  const MutexLock lock(room_.mutex_);
+  release(is_cut || open_bytes < counted_open_bytes_min ? 0 : open_bytes);
+  stream_.set_unread_max(room_.unread_bytes_per_seat());
+  return !is_cut;
+}
+
+void StreamRoom::Seat::release(size_t open_bytes) {
+  if (has_turn_ && in_hand_bytes_ > 0) {
+    --room_.delivering_turns_;
+    // After a long wait for the receivers, the line gets its time again.
+    if (const SteadyTime now = room_.clock_.steady(); now - admitted_at_ > stuck_after / 2)
+      room_.last_turn_at_ = now;
+  }
+  if (open_bytes == 0 || open_bytes < open_bytes_)
+    room_.free_turns_ += std::exchange(has_turn_, false);
+  room_.in_hand_bytes_ -= std::exchange(in_hand_bytes_, 0);
+  room_.open_bytes_ += open_bytes - std::exchange(open_bytes_, open_bytes);
+  if (!room_.waiting_.empty()) room_.waiting_.front()->is_first_.notify();
 }
 
 }  // namespace alloy::loki

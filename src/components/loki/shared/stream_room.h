@@ -1,12 +1,14 @@
 // Divides a part of the memory limit among the logs that a component follows through a server.
-// There may be hundreds of them, each with a backlog of long lines.
+// There may be hundreds of them, each with a backlog. Those that find no room stop reading, and
+// their lines stay with the server.
 #pragma once
 
-#include <atomic>
+#include <list>
 #include <optional>
 
 #include "base/clock.h"
 #include "base/memory/memory_budget.h"
+#include "base/mutex.h"
 #include "net/http/client/answer_stream.h"
 
 namespace alloy::loki {
@@ -15,42 +17,56 @@ namespace alloy::loki {
 class StreamRoom {
  public:
   // An answer may be ahead of its reader by this much until its seat allows more.
-  static constexpr size_t unread_bytes_min = size_t{16} << 10;
+  static constexpr size_t unread_bytes_min = size_t{8} << 10;
 
   StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_bytes_max = 1 << 20);
 
   // The place of one answer.
   class Seat {
    public:
-    explicit Seat(StreamRoom& room);
+    Seat(StreamRoom& room, net::AnswerStream& stream);
     ~Seat();
     Seat(const Seat&) = delete;
     Seat& operator=(const Seat&) = delete;
 
-    // Call it before each read. Long lines take turns, so it may wait. Returns false if the turns
-    // are stuck, and the reader has to pass its `open_bytes` on as a piece.
-    Task<bool> admit(net::AnswerStream* stream, size_t open_bytes, StopToken stop);
-    // Call it after each read. A turn that waits for the receivers isn't stuck.
-    void begin_delivery();
+    // Waits until there is room for the bytes that have arrived.
+    Task<> admit(size_t bytes, StopToken stop);
+    // Call it when they have been passed on, except for the `open_bytes` of unfinished lines.
+    // Returns false if the reader has to pass those on as a piece.
+    [[nodiscard]] bool keep(size_t open_bytes);
+    // Returns a later time if the seat has just waited, since the rest of a line couldn't come.
+    SteadyTime postpone(SteadyTime due) const { return std::max(due, patient_until_); }
 
    private:
-    bool take_turn();
-    void end_turn();
-    void end_delivery();
+    bool may_read() REQUIRES(room_.mutex_);
+    void release(size_t open_bytes) REQUIRES(room_.mutex_);
 
     StreamRoom& room_;
+    net::AnswerStream& stream_;
+    Event is_first_;
+    size_t in_hand_bytes_ = 0;
+    size_t open_bytes_ = 0;
     bool has_turn_ = false;
-    std::optional<SteadyTime> delivering_since_;
+    bool has_passed_turns_ = false;  // It has read although it needed a turn.
+    SteadyTime admitted_at_;
+    SteadyTime patient_until_ = SteadyTime::min();
   };
 
  private:
-  const uint64_t limit_;
+  size_t unread_bytes_per_seat() const REQUIRES(mutex_);
+
+  const uint64_t share_bytes_;  // Unread bytes, those in hand and open lines get this much each.
   const size_t unread_bytes_max_;
   Clock& clock_;
-  std::atomic<size_t> seats_ = 0;
-  std::atomic<size_t> free_turns_;
-  std::atomic<size_t> delivering_turns_ = 0;
-  std::atomic<SteadyTime> last_turn_at_;  // When a turn last began.
+  Mutex mutex_;
+  std::list<Seat*> waiting_ GUARDED_BY(mutex_);
+  size_t seats_ GUARDED_BY(mutex_) = 0;
+  size_t in_hand_bytes_ GUARDED_BY(mutex_) = 0;
+  size_t open_bytes_ GUARDED_BY(mutex_) = 0;
+  // While open lines fill their share, only a seat with a turn reads, until its line has ended.
+  size_t free_turns_ GUARDED_BY(mutex_);
+  size_t delivering_turns_ GUARDED_BY(mutex_) = 0;
+  SteadyTime last_turn_at_ GUARDED_BY(mutex_);  // When a turn last began.
 };
 
 }  // namespace alloy::loki

@@ -37,38 +37,36 @@ Task<> AnswerStream::fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<Ht
   self->changed_.notify();
 }
 
-Task<Result<std::string>> AnswerStream::read(StopToken stop) {
-  while (true) {
-    {
-      const MutexLock lock(mutex_);
-      if (!unread_.empty()) {
-        std::string bytes = std::exchange(unread_, {});
-        throttle_->open();
-        co_return bytes;
-      }
-      if (outcome_) {
-        CO_TRY(*outcome_);
-        co_return std::string();
-      }
-    }
-    if (co_await changed_.wait(stop) == Wake::stopped)
-      co_return fail("context canceled", ErrorKind::stopped);
-  }
+// Returns nothing at a stop.
+Task<std::optional<size_t>> AnswerStream::await_bytes(StopToken stop) {
+  do {
+    const MutexLock lock(mutex_);
+    if (!unread_.empty() || outcome_) co_return unread_.size();
+  } while (co_await changed_.wait(stop) != Wake::stopped);
+  co_return std::nullopt;
 }
 
-Task<Result<std::optional<std::string>>> AnswerStream::read_until(
-    Clock* clock, std::optional<SteadyTime> deadline, StopToken stop) {
-  if (!deadline) co_return co_await read(std::move(stop));
+Task<Result<std::string>> AnswerStream::read(StopToken stop) {
+  if (!co_await await_bytes(std::move(stop)))
+    co_return fail("context canceled", ErrorKind::stopped);
+  const MutexLock lock(mutex_);
+  if (unread_.empty()) CO_TRY(*outcome_);
+  throttle_->open();
+  co_return std::exchange(unread_, {});
+}
+
+Task<std::optional<size_t>> AnswerStream::await_bytes(Clock* clock,
+                                                      std::optional<SteadyTime> deadline,
+                                                      StopToken stop) {
+  if (!deadline) co_return (co_await await_bytes(std::move(stop))).value_or(0);
   StopSource waiting;
   const std::stop_callback pass_on(stop, [&waiting] { waiting.request_stop(); });
   TaskGroup timer(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   timer.spawn(stop_at(clock, *deadline, waiting));
-  auto bytes = co_await read(waiting.get_token());
+  const auto bytes = co_await await_bytes(waiting.get_token());
   waiting.request_stop();
   co_await timer.join();
-  if (!bytes && bytes.error().kind() == ErrorKind::stopped && !stop.stop_requested())
-    co_return std::nullopt;
-  co_return std::move(bytes);
+  co_return stop.stop_requested() ? bytes.value_or(0) : bytes;
 }
 
 int AnswerStream::status() const {

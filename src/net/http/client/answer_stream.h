@@ -32,10 +32,10 @@ class AnswerStream {
   // Waits for data and returns it; empty at the end. Fails as fetch() does, but only after all data
   // that arrived before.
   Task<Result<std::string>> read(StopToken stop);
-  // The same, but it returns nothing if the deadline comes first.
-  Task<Result<std::optional<std::string>>> read_until(Clock* clock,
-                                                      std::optional<SteadyTime> deadline,
-                                                      StopToken stop);
+  // Waits until read() would return at once, and returns the number of unread bytes. It returns
+  // nothing if the deadline comes first.
+  Task<std::optional<size_t>> await_bytes(Clock* clock, std::optional<SteadyTime> deadline,
+                                          StopToken stop);
 
   void set_unread_max(size_t bytes) { unread_max_ = bytes; }
 
@@ -45,6 +45,7 @@ class AnswerStream {
 
  private:
   Result<> take(std::string_view piece);
+  Task<std::optional<size_t>> await_bytes(StopToken stop);
 
   std::atomic<size_t> unread_max_;
   std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();

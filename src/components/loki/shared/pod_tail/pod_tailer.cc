@@ -297,25 +297,26 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
 
 Task<Result<>> PodTailer::read(net::AnswerStream* stream, Answer* answer, StopToken stop) {
   using enum PodLogReader::Part;
-  StreamRoom::Seat seat(*environment_.room);
+  StreamRoom::Seat seat(*environment_.room, *stream);
   PodLogReader& reader = answer->reader;
   std::string& rest = answer->rest;
   const EitherStop reading(stop, answer->watch.stuck());
   Result<std::optional<std::string>> next;
   for (bool goes_on = true; goes_on;) {
     answer->watch.begin_wait(rest.size());
-    next = co_await stream->read_until(&environment_.clock, due_, reading.token());
-    answer->watch.end_wait(next && *next ? (*next)->size() : 0);
+    const auto bytes = co_await stream->await_bytes(&environment_.clock, due_, reading.token());
+    answer->watch.end_wait(bytes.value_or(0));
+    co_await seat.admit(bytes.value_or(0), stop);
+    if (due_) due_ = seat.postpone(*due_);
+    if (bytes) next = co_await stream->read(reading.token());
     if (!next || *next == "") break;
-    seat.begin_delivery();
-    if (*next) rest += **next;
+    rest += std::exchange(*next, std::nullopt).value_or("");
     const bool is_log = stream->status() == 200;
     if (is_log && answer->run == Run::current && !answer->is_of_later_run && rest.contains(' '))
       answer->is_of_later_run = co_await is_of_later_run(rest.substr(0, rest.find(' ')), stop);
     if (answer->is_of_later_run == true) co_return Result<>();
     if (is_log) CO_TRY(co_await hand_on(answer, more_to_come, stop));
-    if (is_log && !co_await seat.admit(stream, rest.size(), stop))
-      CO_TRY(co_await hand_on(answer, overdue, stop));
+    if (!seat.keep(is_log ? rest.size() : 0)) CO_TRY(co_await hand_on(answer, overdue, stop));
     goes_on = !is_overdue() && (is_log || rest.size() < error_bytes_max);
   }
   if (answer->watch.stuck().stop_requested()) next = std::nullopt;

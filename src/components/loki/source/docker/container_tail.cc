@@ -233,15 +233,21 @@ void ContainerTail::begin_check(LogStream::Form form, bool is_alive) {
 
 // Returns nothing at the deadline, or when the answer is stuck and the next request is due.
 Task<Result<std::optional<std::string>>> ContainerTail::await_bytes(
-    net::AnswerStream* stream, std::optional<SteadyTime> deadline, StopToken stop) {
+    net::AnswerStream* stream, StreamRoom::Seat* seat, std::optional<SteadyTime> deadline,
+    StopToken stop) {
   Clock& clock = environment_.clock;
+  if (deadline) deadline = seat->postpone(*deadline);
   while (!next_from_) {
     const SteadyTime now = clock.steady();
     const bool checks = check_ && check_->deadline(now) < deadline.value_or(SteadyTime::max());
-    auto next =
-        co_await stream->read_until(&clock, checks ? check_->deadline(now) : deadline, stop);
+    const auto bytes =
+        co_await stream->await_bytes(&clock, checks ? check_->deadline(now) : deadline, stop);
     if (check_) check_->note_wait(clock.steady() - now);
-    if (!checks || !next || *next) co_return next;
+    if (bytes) {
+      co_await seat->admit(*bytes, stop);
+      co_return co_await stream->read(stop);
+    }
+    if (!checks) break;
     if (co_await check_->is_stuck(stop)) CO_TRY(ask_again(From::place));
   }
   co_return std::nullopt;
@@ -337,20 +343,18 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
 
 Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                                    bool is_alive, StopToken stop) {
-  StreamRoom::Seat seat(environment_.room);
+  StreamRoom::Seat seat(environment_.room, *stream);
   std::string refusal;
   std::optional<SteadyTime> backlog_end;  // It is set once this answer has begun.
   while (true) {
-    if (backlog_end) CO_TRY(co_await make_room(&seat, stream.get(), stop));
+    if (!seat.keep(backlog_end ? answer_->log.open_bytes() : 0))
+      CO_TRY(co_await hand_on_open(SteadyTime::max(), stop));
     std::optional<SteadyTime> deadline = answer_ ? std::optional(due_) : std::nullopt;
     if (backlog_end && !answer_->has_held()) deadline = answer_->log.deadline();
-    CO_TRY(const auto next, co_await await_bytes(stream.get(), deadline, stop));
-    seat.begin_delivery();
+    CO_TRY(const auto next, co_await await_bytes(stream.get(), &seat, deadline, stop));
     if (!next && (!backlog_end || next_from_)) co_return Result<>();
     if (!next) {
-      std::vector<LogLine> pieces;
-      answer_->log.flush(answer_->has_held() ? SteadyTime::max() : *deadline, pieces);
-      CO_TRY(co_await hand_on(std::move(pieces), stop));
+      CO_TRY(co_await hand_on_open(answer_->has_held() ? SteadyTime::max() : *deadline, stop));
       if (answer_->has_held()) co_return Result<>();  // The next round passes it on.
       continue;
     }
@@ -372,7 +376,8 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     LogStream& log = answer_->log;
     Place& skipped = answer_->skipped;
     for (const Output output : {Output::standard, Output::error})
-      if (now > *backlog_end) limit_skipping(skipped.of(output), log.held_bytes(output));
+      if (now > seat.postpone(*backlog_end))
+        limit_skipping(skipped.of(output), log.held_bytes(output));
     const Result<> fed = log.feed(bytes, lines, now);
     const auto is_known = [&](const LogLine& line) {
       return line.timestamp_ns < skipped.of(line.output).timestamp_ns;
@@ -400,13 +405,10 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
   co_return Result<>();
 }
 
-Task<Result<>> ContainerTail::make_room(StreamRoom::Seat* seat, net::AnswerStream* stream,
-                                        StopToken stop) {
-  LogStream& log = answer_->log;
-  const size_t open_bytes = log.held_bytes(Output::standard) + log.held_bytes(Output::error);
-  if (co_await seat->admit(stream, open_bytes, stop)) co_return Result<>();
+// Passes on what there is of the open lines that are due until then.
+Task<Result<>> ContainerTail::hand_on_open(SteadyTime due_until, StopToken stop) {
   std::vector<LogLine> pieces;
-  log.flush(SteadyTime::max(), pieces);
+  answer_->log.flush(due_until, pieces);
   co_return co_await hand_on(std::move(pieces), std::move(stop));
 }
 

@@ -90,6 +90,7 @@ class ContainerTail {
   void note_rotation(JsonNode host_config);
   void begin_check(LogStream::Form form, bool is_alive);
   Task<Result<std::optional<std::string>>> await_bytes(net::AnswerStream* stream,
+                                                       StreamRoom::Seat* seat,
                                                        std::optional<SteadyTime> deadline,
                                                        StopToken stop);
   Task<bool> has_skipped_files(StopToken stop);
@@ -99,7 +100,7 @@ class ContainerTail {
   Task<Result<>> read(std::shared_ptr<net::AnswerStream> stream, LogStream::Form form,
                       bool is_alive, StopToken stop);
   Task<Result<>> hand_on(std::vector<LogLine> lines, StopToken stop);
-  Task<Result<>> make_room(StreamRoom::Seat* seat, net::AnswerStream* stream, StopToken stop);
+  Task<Result<>> hand_on_open(SteadyTime due_until, StopToken stop);
   Task<Result<>> deliver(std::shared_ptr<Batch> batch, StopToken stop);
   Task<> let_go(StopToken stop);
   void begin_answer(LogStream::Form form);

@@ -7,7 +7,6 @@
 
 #include "base/text.h"
 #include "base/time/time_layout.h"
-#include "components/shared/incoming/stream_buffer.h"
 
 namespace alloy::loki::source_docker {
 namespace {
@@ -18,8 +17,6 @@ constexpr size_t frame_size_max = 16 << 20;
 // The engine splits lines that are longer; each part is a frame with a time of its own.
 constexpr size_t part_size = 16 << 10;
 constexpr size_t time_size_max = 64;
-// A reader frees its buffer after a backlog, because waiting containers need that memory.
-constexpr size_t idle_bytes_max = 1 << 10;
 constexpr std::string_view engine_time = "2006-01-02T15:04:05.000000000Z ";
 constexpr Duration engine_clock_lead_max = 1min;
 // An open line keeps no file open here, so it may wait longer than in a stage.
@@ -133,7 +130,9 @@ Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines, St
       rest.remove_prefix(size);
     }
   }
-  drop_front(unframed_, unframed_.size() - rest.size(), idle_bytes_max);
+  // Hundreds of readers may wait for room or for more, so none keeps spare capacity.
+  if (rest.size() < unframed_.size())
+    unframed_.erase(0, unframed_.size() - rest.size()).shrink_to_fit();
   return {};
 }
 

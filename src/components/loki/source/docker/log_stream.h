@@ -73,6 +73,9 @@ class LogStream {
   // Returns the time of the oldest line that has begun and isn't complete yet.
   std::optional<int64_t> open_since() const;
   size_t held_bytes(Output output);
+  size_t open_bytes() {
+    return unframed_.size() + held_bytes(Output::standard) + held_bytes(Output::error);
+  }
 
  private:
   // A line that still waits for its line break. The joiner has its text.

@@ -8,6 +8,7 @@
 #include <curl/curl.h>
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "net/address.h"
 #include "net/http/client/exchange_trace.h"
 #include "net/http/client/transport/curl_library.h"
@@ -231,7 +232,8 @@ void prepare_easy(void* easy, Exchange& exchange, CurlLists& lists, char* error_
   set(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   set(easy, CURLOPT_MAXAGE_CONN, (milliseconds_up(exchange.idle_timeout) + 999) / 1000);
   // Hundreds of throttled answers may be open, and libcurl keeps a second buffer for a paused one.
-  set(easy, CURLOPT_BUFFERSIZE, exchange.throttle ? 16L << 10 : 128L << 10);
+  const auto held = static_cast<long>(bytes_of_share({.parts = 16384, .bytes_max = 16 << 10}));
+  set(easy, CURLOPT_BUFFERSIZE, exchange.throttle ? std::max(held, 4L << 10) : 128L << 10);
   set(easy, CURLOPT_ERRORBUFFER, error_buffer);
   set<long>(easy, CURLOPT_HTTP_VERSION,
             exchange.allows_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1);

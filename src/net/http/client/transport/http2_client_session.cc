@@ -3,21 +3,27 @@
 #include <fmt/format.h>
 #include <nghttp2/nghttp2.h>
 
+#include "base/memory/memory_share.h"
+
 namespace alloy::net {
 namespace {
 
-// A server may send this much in advance. An answer whose reader holds it back takes at most the
-// first amount of memory, and hundreds of them may share a connection.
-constexpr uint32_t held_answer_window = 128 << 10;
+// A server may send this much in advance.
 constexpr int32_t flowing_answer_window = 4 << 20;
 constexpr uint32_t all_answers_window = 16 << 20;
+
+// An answer whose reader holds it back takes this much memory, and there may be hundreds of them.
+uint32_t held_answer_window() {
+  const uint64_t share = bytes_of_share({.parts = 4096, .bytes_max = 128 << 10});
+  return static_cast<uint32_t>(std::max<uint64_t>(share, 16 << 10));
+}
 
 }  // namespace
 
 Http2ClientSession::Http2ClientSession(std::shared_ptr<SocketStream> socket, AnyExecutor strand,
                                        const KeepAliveOptions& keep_alive)
     : Session(std::move(socket), std::move(strand), real_clock(),
-              {.stream_window = held_answer_window,
+              {.stream_window = held_answer_window(),
                .connection_window = all_answers_window,
                .heartbeat = http2::Heartbeat(keep_alive.ping_after, keep_alive.ping_timeout)}),
       idle_timeout_(keep_alive.idle_timeout) {}
