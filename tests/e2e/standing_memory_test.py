@@ -205,6 +205,14 @@ class StandingMemory(Story):
                    - alloy.metric_sum("prometheus_sd_http_failures_total") >= 2)
         self.check_peak(alloy)
 
+    def test_a_refresh_shares_its_unchanged_targets_with_the_last_list(self):
+        addresses = [f"h{i}:80" for i in range(380_000)]
+        server = self.enter(Page(json.dumps([{"targets": addresses}]), "application/json"))
+        alloy = self.start(f'discovery.http "h" {{\nurl = "http://{server.address}"\nrefresh_interval = "2s"\n}}\n')
+        eventually(lambda: alloy.metric_sum("prometheus_sd_refresh_duration_histogram_seconds_count")
+                   - alloy.metric_sum("prometheus_sd_http_failures_total") >= 2, 60, "the second list")
+        self.check_peak(alloy)
+
     def test_a_long_line_does_not_raise_the_ceiling_of_its_stages(self):
         elements = 1_500_000
         cases = (('stage.template {\nsource = "a"\ntemplate = `{{ splitList " " .Entry | first }}`\n}', " " * 7_000_000 + "x", 1),

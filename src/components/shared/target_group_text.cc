@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/text.h"
+#include "components/shared/former_targets.h"
 #include "net/http/http_message.h"
 #include "signals/otlp/request_budget.h"
 #include "text/json_document.h"
@@ -39,7 +40,7 @@ TargetGroup build(const GroupText& text, GroupOrigin origin, size_t index, Targe
     Target target = builder.build();
     // The labels of a group are in memory once, and not once for each of its targets.
     if (!target.empty() && !group.targets.empty())
-      target = group.targets.front().changed_to(builder.labels());
+      target = FormerTargets::share(group.targets.front().changed_to(builder.labels()));
     group.targets.push_back(std::move(target));
   }
   return group;

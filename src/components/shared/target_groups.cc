@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "components/shared/former_targets.h"
 #include "signals/long_targets.h"
 
 namespace alloy::discovery {
@@ -94,7 +95,7 @@ Target TargetBuilder::build() {
   const size_t bytes = bytes_of_labels(labels());
   const bool is_admitted = admit_target(long_targets_bytes_, bytes);
   TargetAllowance::take(target_bytes + (is_admitted ? bytes + label_bytes * labels().size() : 0));
-  return is_admitted ? labels_.build() : Target();
+  return is_admitted ? FormerTargets::share(labels_.build()) : Target();
 }
 
 std::string_view TargetBuilder::keep(std::string_view text) {

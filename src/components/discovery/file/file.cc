@@ -11,6 +11,7 @@
 #include "base/ascii.h"
 #include "components/discovery/shared/discovery.h"
 #include "components/discovery/shared/refresh.h"
+#include "components/shared/former_targets.h"
 #include "components/shared/target_group_text.h"
 #include "signals/long_targets.h"
 #include "text/saved_text.h"
@@ -189,9 +190,12 @@ Task<> File::run(TargetSink& sink, StopToken stop) {
   tasks.spawn(tick(stop));
   while (!stop.stop_requested()) {
     const SteadyTime started = context_.clock.steady();
-    Result<Scan> scan = co_await run_blocking(
-        context_.executor.blocking(),
-        [files = arguments_.files, known = stamps_] { return scan_files(files, known); });
+    Result<Scan> scan = co_await run_blocking(context_.executor.blocking(),
+                                              [files = arguments_.files, known = stamps_, &sink] {
+                                                const FormerTargets former(sink.list());
+                                                const FormerTargets::Scope sharing(&former);
+                                                return scan_files(files, known);
+                                              });
     scan_durations_.observe(context_.clock.steady() - started);
     if (!scan) {  // All targets are kept until the result is known.
       read_errors_.add();

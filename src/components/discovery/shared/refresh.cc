@@ -5,9 +5,11 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/scoped_executor.h"
+#include "components/shared/former_targets.h"
 #include "signals/long_targets.h"
 
 namespace alloy::discovery {
+namespace asio = boost::asio;
 
 RefreshDiscoverer::RefreshDiscoverer(std::string mechanism, Duration interval,
                                      const DiscoveryContext& context)
@@ -39,7 +41,6 @@ Task<> RefreshDiscoverer::run(TargetSink& sink, StopToken stop) {
 }
 
 Task<Result<std::vector<TargetGroup>>> RefreshDiscoverer::refresh_within_allowance(StopToken stop) {
-  namespace asio = boost::asio;
   const auto allowance = std::make_shared<TargetAllowance>();
   const AnyExecutor counting =
       ScopedExecutor<TargetAllowance>{co_await asio::this_coro::executor, allowance};
@@ -58,7 +59,12 @@ Task<Result<std::vector<TargetGroup>>> RefreshDiscoverer::refresh_within_allowan
 
 Task<> RefreshDiscoverer::look(TargetSink& sink, StopToken stop) {
   const SteadyTime started = context_.clock.steady();
-  auto groups = co_await refresh_within_allowance(stop);
+  const auto former = std::make_shared<FormerTargets>(sink.list());
+  const AnyExecutor sharing =
+      ScopedExecutor<FormerTargets>{co_await asio::this_coro::executor, former};
+  auto groups =
+      co_await asio::co_spawn(sharing, refresh_within_allowance(stop), asio::use_awaitable);
+  *former = FormerTargets();  // A connection may keep the executor.
   if (stop.stop_requested()) co_return;
   const Duration duration = context_.clock.steady() - started;
   durations_.observe(duration, {{"config", ""}, {"mechanism", mechanism_}});
