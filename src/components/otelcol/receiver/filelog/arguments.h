@@ -119,9 +119,8 @@ struct Arguments {
     return fields(
         required<&T::include>("include", "Patterns for the files to read."),
         optional<&T::exclude>("exclude", "Patterns for files to exclude."),
-        optional<&T::exclude_older_than>(
-            "exclude_older_than",
-            "Ignores new files that are unchanged for this long; 0 means none."),
+        optional<&T::exclude_older_than>("exclude_older_than",
+                                         "Skips new files unchanged for this long; 0 means none."),
         block<&T::ordering_criteria>("ordering_criteria", "Limits which files are read."),
         optional<&T::poll_interval>("poll_interval", "How often to look for files."),
         optional<&T::max_concurrent_files>("max_concurrent_files", "Maximum number of open files.")
@@ -145,18 +144,16 @@ struct Arguments {
         optional<&T::include_file_record_number>(
             "include_file_record_number",
             "Whether to add the attribute log.file.record_number, which counts from the start."),
-        optional<&T::include_file_record_offset>(
-            "include_file_record_offset",
-            "Whether to add log.file.record_offset, the number of bytes before the record.")
+        optional<&T::include_file_record_offset>("include_file_record_offset",
+                                                 "Whether to add log.file.record_offset (bytes).")
             .ours(),
         optional<&T::compression>(
             "compression",
             "Compression of the files: gzip, auto (by the suffix .gz), or empty for none."),
         optional<&T::acquire_fs_lock>("acquire_fs_lock",
                                       "Whether to skip files that another process has locked."),
-        optional<&T::file_cache_advise>(
-            "file_cache_advise",
-            "Whether the system may remove the data from its cache once it has been read."),
+        optional<&T::file_cache_advise>("file_cache_advise",
+                                        "Whether the system may drop read data from its cache."),
         block<&T::multiline>("multiline", "Where records begin or end, if not at line ends."),
         optional<&T::preserve_leading_whitespaces>(
             "preserve_leading_whitespaces", "Whether to keep blanks at the beginning of a record."),
@@ -171,9 +168,8 @@ struct Arguments {
             "include_file_path_resolved", "Whether to add the attribute log.file.path_resolved."),
         optional<&T::include_file_owner_name>("include_file_owner_name",
                                               "Whether to add the attribute log.file.owner.name."),
-        optional<&T::include_file_owner_group_name>(
-            "include_file_owner_group_name",
-            "Whether to add the attribute log.file.owner.group.name."),
+        optional<&T::include_file_owner_group_name>("include_file_owner_group_name",
+                                                    "Whether to add log.file.owner.group.name."),
         optional<&T::include_file_permissions>(
             "include_file_permissions", "Whether to add the attribute log.file.permissions."),
         optional<&T::attributes>("attributes",
