@@ -2,11 +2,11 @@
 import subprocess
 import unittest
 
-from backlogs_test import BATCH, ITEMS, LOKI
+from backlogs_test import BATCH, ITEMS, LOKI, SAMPLER
 from http_targets import Quiet, Server, Sink
 from peers import ALLOY, Alloy, Story, eventually
 from simulated_graph import block
-from stores import EXPORTER, FLAGS, Client, StoreStory, all_stores, endpoint, exporter
+from stores import EXPORTER, FLAGS, Client, StoreStory, all_stores, endpoint, exporter, processor
 
 
 class OnlyTheAddressDiffers(StoreStory):
@@ -28,6 +28,42 @@ class OnlyTheAddressDiffers(StoreStory):
         clients["b"].send(ITEMS, "blue")
         self.reload(config("yx"))
         self.check_arrivals({site: client.acknowledged for site, client in clients.items()})
+
+    def start_sampling(self):
+        """Returns the clients, and a function that gives the pipelines of their sites to labels."""
+        clients = {site: Client("spans") for site in "ab"}
+
+        def config(**site_of_label):
+            return "".join(clients[site].receiver(f"{SAMPLER}.{label}") + exporter(label, self.backend.url(site))
+                           + processor(SAMPLER, label, "spans", [f"{EXPORTER}.{label}"]).replace('"20ms"', '"1h"')
+                           for label, site in site_of_label.items())
+        self.backend.status = 200
+        self.start(config(x="a", y="b"))
+        clients["a"].send(ITEMS, "red")
+        clients["b"].send(ITEMS, "blue")
+        return clients, config
+
+    def check_traces(self, clients):
+        self.assertEqual(self.alloy.stop(), 0)  # It decides the traces that still wait.
+        self.alloy.start()
+        self.check_arrivals({site: client.acknowledged for site, client in clients.items()}, unordered=clients)
+
+    def test_undecided_traces_stay_with_their_customer(self):
+        clients, config = self.start_sampling()
+        self.reload(config(x="b", y="a"))
+        self.check_traces(clients)
+
+    def test_undecided_traces_of_a_removed_customer_wait_for_its_return(self):
+        clients, config = self.start_sampling()
+        self.reload(config(x="b"))
+        self.reload(config(x="a", y="b"))
+        self.check_traces(clients)
+
+    def test_undecided_traces_follow_a_backend_that_moves(self):
+        clients, config = self.start_sampling()
+        self.reload(config(x="a", y="b").replace(self.backend.url("a"), self.backend.url("moved")))
+        self.assertEqual(self.alloy.metric_sum("otelcol_processor_tail_sampling_sampling_traces_on_memory"), 2 * ITEMS)
+        self.check_traces({"moved": clients["a"], "b": clients["b"]})
 
     def test_the_backlog_of_a_removed_customer_stays_behind_as_the_plan_says(self):
         # During an outage, a client of profiles waits for its answer, and tail sampling refuses spans.
@@ -131,6 +167,8 @@ class OnlyTheAddressDiffers(StoreStory):
 
 
 class Metrics(Story):
+    has_tenants = True
+
     def setUp(self):
         super().setUp()
         self.sinks = {"a": self.enter(Sink()), "b": self.enter(Sink())}
@@ -145,7 +183,7 @@ class Metrics(Story):
         for label, (customer, sink) in zip(labels, self.sinks.items()):
             output = f"prometheus.remote_write.{customer}.receiver"
             text += block("prometheus.remote_write", customer, endpoint(
-                "prometheus.remote_write", f"http://{sink.address}", f'headers = {{"X-Scope-OrgID" = "{customer}"}}'))
+                "prometheus.remote_write", f"http://{sink.address}", f'headers = {{"X-Scope-OrgID" = "{customer}"}}' * self.has_tenants))
             if aggregates:
                 text += block("prometheus.aggregate", label, f'interval = "1s"\nmax_delay = "1s"\nforward_to = [{output}]\n'
                               'rule {\nmatch = "orders_total"\nwithout = ["pod"]\n}')
@@ -183,6 +221,10 @@ class Metrics(Story):
 
     def test_stored_totals_stay_away_from_the_other_tenant(self):
         self.swap(aggregates=True, by_restart=True)
+
+
+class MetricsWithOnlyAnotherAddress(Metrics):
+    has_tenants = False
 
 
 if __name__ == "__main__":

@@ -195,8 +195,8 @@ bool Aggregate::follow_destinations() {
   std::string key = outgoing::reader_key_of(present);
   if (present.empty() || key == destinations_) return true;
   const outgoing::OutputIdentity former = outgoing::destinations_of_reader(destinations_);
-  if (outgoing::find_replaced(former, present) == outgoing::Replaced::all) {
-    const auto* const stored = options().services.find<outgoing::StoredData>();
+  const auto* const stored = options().services.find<outgoing::StoredData>();
+  if (outgoing::find_replaced(former, present, stored) == outgoing::Replaced::all) {
     if (stored != nullptr && stored->is_loading() && moment_ == Moment::running) return false;
     logger().warn(
         "this node drops its totals, because the results go to another tenant or account");

@@ -242,7 +242,7 @@ void Scrape::follow_destinations() {
   const uint64_t version = stored->destinations_version();
   const bool is_settled = !stored->is_loading();
   outgoing::OutputIdentity present = route_.destinations();
-  if (outgoing::find_replaced(destinations_, present) != outgoing::Replaced::none)
+  if (outgoing::find_replaced(destinations_, present, stored) != outgoing::Replaced::none)
     targets_.silence_former_targets();
   if (!is_settled) return;
   destinations_ = std::move(present);

@@ -170,9 +170,11 @@ bool SignalQueue::follow(Graph graph) {
 bool SignalQueue::is_replacement(const Settings& settings) const {
   const outgoing::OutputIdentity next = destinations_in(outputs_of(settings));
   if (outgoing::changes_owner(destinations_, next)) return true;
+  if (options_.replaced == nullptr) return false;
+  if (context_.stored != nullptr && context_.stored->changes_pipeline(destinations_, next))
+    return true;
   // Further on, a destination that stays may get the undecided traces of a route that is removed.
-  return options_.replaced != nullptr && options_.signal == otlp::Signal::traces &&
-         settings.outputs.size() == outlets_.size() &&
+  return options_.signal == otlp::Signal::traces && settings.outputs.size() == outlets_.size() &&
          outgoing::changes_owner(gone_with_route(destinations_, next), next);
 }
 

@@ -44,14 +44,15 @@ TEST_CASE("only another tenant or account replaces a destination of samples") {
   const auto at = [](std::string_view host, std::string_view tenant) {
     return destination_at(fmt::format("http://{}/push", host), tenant);
   };
-  CHECK(find_replaced({for_a}, {for_b}) == Replaced::all);
-  CHECK(find_replaced({for_a, for_b}, {for_a, at("mimir", "c")}) == Replaced::some);
-  CHECK(find_replaced({}, {for_a}) == Replaced::none);
-  CHECK(find_replaced({for_a, for_b}, {for_a}) == Replaced::none);
-  CHECK(find_replaced({for_a, for_b}, {at("new", "a"), at("new", "b")}) == Replaced::none);
-  CHECK(find_replaced({at("1", "a"), at("2", "a")}, {at("3", "a"), at("4", "a")}) ==
+  CHECK(find_replaced({for_a}, {for_b}, nullptr) == Replaced::all);
+  CHECK(find_replaced({for_a, for_b}, {for_a, at("mimir", "c")}, nullptr) == Replaced::some);
+  CHECK(find_replaced({}, {for_a}, nullptr) == Replaced::none);
+  CHECK(find_replaced({for_a, for_b}, {for_a}, nullptr) == Replaced::none);
+  CHECK(find_replaced({for_a, for_b}, {at("new", "a"), at("new", "b")}, nullptr) == Replaced::none);
+  CHECK(find_replaced({at("1", "a"), at("2", "a")}, {at("3", "a"), at("4", "a")}, nullptr) ==
         Replaced::none);
-  CHECK(find_replaced({for_a}, {at("mimir", owner_to_come_in("/missing"))}) == Replaced::none);
+  CHECK(find_replaced({for_a}, {at("mimir", owner_to_come_in("/missing"))}, nullptr) ==
+        Replaced::none);
 }
 
 TEST_CASE("a backlog follows its tenant, wherever that stands in the list") {

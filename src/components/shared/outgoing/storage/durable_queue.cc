@@ -371,6 +371,7 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
           : find_heirs(former, next, is_free ? Inheritance::by_command : Inheritance::same_owner);
   const bool led_to_components =
       std::exchange(leads_to_components_, std::ranges::any_of(outputs, &Output::is_component));
+  keys.leads_to_components = leads_to_components_;
   divides_backlogs_ = std::ranges::any_of(outputs, &Output::copies_to_all);
   if (undecided_.empty()) shared_ = shared_backlogs(keys);
   const auto was_served = [&](const std::string& key) { return is_served_by(key, former); };

@@ -10,7 +10,8 @@
 
 namespace alloy::outgoing {
 
-Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& present) {
+Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& present,
+                       const StoredData* stored) {
   if (former == present) return Replaced::none;
   std::vector<bool> has_predecessor(present.size());
   size_t gone = 0;
@@ -18,6 +19,8 @@ Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& prese
     const std::string key = reader_key_of({each});
     bool has_successor = false;
     for (size_t i = 0; i < present.size(); ++i) {
+      if (stored != nullptr && stored->are_of_two_pipelines(each.address, present[i].address))
+        continue;
       const std::string next = reader_key_of({present[i]});
       if (!has_replacement({key}, {next}) || may_turn_into(next, key))
         has_predecessor[i] = has_successor = true;

@@ -22,10 +22,11 @@ class LeadsSamplesToDestinations {
   virtual OutputIdentity sample_destinations() const = 0;
 };
 
-// Tells how many of the former destinations have given way to another tenant or account. One that
-// has moved, or has new credentials, doesn't count.
+// Tells how many of the former destinations have given way to another tenant, account or pipeline.
+// One that has moved, or has new credentials, doesn't count. `stored` may be null.
 enum class Replaced : unsigned char { none, some, all };
-Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& present);
+Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& present,
+                       const StoredData* stored);
 
 // The class is thread-safe.
 class SampleRoute {

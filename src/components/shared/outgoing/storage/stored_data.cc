@@ -42,6 +42,14 @@ size_t count_equal_ids(std::string_view left, std::string_view right) {
   return count;
 }
 
+std::set<std::string> addresses_in(const std::vector<std::string>& keys) {
+  std::set<std::string> addresses;
+  for (const std::string& key : keys)
+    for (DestinationIdentity& each : destinations_of_reader(key))
+      if (!each.address.empty()) addresses.insert(std::move(each.address));
+  return addresses;
+}
+
 }  // namespace
 
 void StoredData::Claim::end() {
@@ -154,10 +162,15 @@ void StoredData::note_new_folder() {
 }
 
 void StoredData::begin_load() {
-  const SerialLock lock(loads_mutex_);
+  const SerialLock beginning(loads_mutex_);
   if (++loads_ > 1) return;
-  for (const std::shared_ptr<Claim>& claim : live_claims())
+  const MutexLock lock(mutex_);
+  forget_ended_claims();
+  addresses_before_load_.clear();
+  for (const auto& [folder, claim] : claims_) {
     if (claim->age == Claim::Age::has_looked) claim->age = Claim::Age::is_old;
+    addresses_before_load_.insert(claim->addresses_.begin(), claim->addresses_.end());
+  }
 }
 
 void StoredData::end_load() {
@@ -182,6 +195,10 @@ void StoredData::settle(Settling step) const {
 void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) {
   const MutexLock lock(mutex_);
   claim.place_ = place;
+  if (!keys.leads_to_components) {
+    claim.addresses_ = addresses_in(keys.next);
+    if (!has_loaded_) addresses_before_load_.merge(addresses_in(keys.former));
+  }
   claim.keys_ = std::move(keys.next);
   if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
 }
@@ -224,6 +241,23 @@ bool StoredData::has_former_owner(const QueuePlace& place, const std::string& ke
     const std::string& other = claim->place_.component;
     return other != place.component && claim->keys_before_load_ &&
            is_served_by(key, *claim->keys_before_load_) && !is_served_by(key, claim->keys_);
+  });
+}
+
+bool StoredData::are_of_two_pipelines(const std::string& former, const std::string& next) const {
+  const MutexLock lock(mutex_);
+  return former != next && addresses_before_load_.contains(former) &&
+         addresses_before_load_.contains(next);
+}
+
+bool StoredData::changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const {
+  const auto lacks = [](const OutputIdentity& all, const DestinationIdentity& one) {
+    return std::ranges::find(all, one.address, &DestinationIdentity::address) == all.end();
+  };
+  return std::ranges::any_of(former, [&](const DestinationIdentity& gone) {
+    return lacks(next, gone) && std::ranges::any_of(next, [&](const DestinationIdentity& added) {
+             return lacks(former, added) && are_of_two_pipelines(gone.address, added.address);
+           });
   });
 }
 

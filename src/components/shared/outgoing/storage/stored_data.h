@@ -13,6 +13,7 @@
 
 #include "base/mutex.h"
 #include "component/load_observer.h"
+#include "components/shared/outgoing/storage/destination.h"
 #include "components/shared/outgoing/storage/queue_place.h"
 #include "components/shared/outgoing/storage/refused_requests.h"
 
@@ -71,6 +72,7 @@ class StoredData final : public LoadObserver {
     QueuePlace place_;
     std::vector<std::string> keys_;
     std::optional<std::vector<std::string>> keys_before_load_;
+    std::set<std::string> addresses_;  // It is empty for a queue that leads to other components.
   };
   void claim(const std::string& folder, const std::shared_ptr<Claim>& claim);
   // Calls `use` if no queue has claimed the folder. No queue can claim it during the call.
@@ -94,6 +96,7 @@ class StoredData final : public LoadObserver {
   struct Keys {
     std::vector<std::string> former;
     std::vector<std::string> next;
+    bool leads_to_components = false;
   };
   void note_outputs(Claim& claim, const QueuePlace& place, Keys keys);
   // Tells whether another component of the same family has the destinations of a reader.
@@ -105,6 +108,11 @@ class StoredData final : public LoadObserver {
   // Tells whether the present load has taken a reader's destinations from another, remaining
   // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
+  // Tells whether two addresses are those of two pipelines. A backend that has moved didn't have
+  // both before the last load.
+  bool are_of_two_pipelines(const std::string& former, const std::string& next) const;
+  // Tells whether such an address has taken the place of one in `former`.
+  bool changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const;
   // Tells whether the queue at `place` stands for the processor that has left a backlog in the
   // folder `former`. It must be new, and no new one may have a nearer id. Several may tie.
   bool is_successor(const QueuePlace& place, std::string_view former, const std::string& key) const;
@@ -154,6 +162,7 @@ class StoredData final : public LoadObserver {
   std::atomic<int> loads_ = 0;
   std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
+  std::set<std::string> addresses_before_load_ GUARDED_BY(mutex_);
   // The folders of each family, and those of each block in former items. It is empty when they have
   // to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
