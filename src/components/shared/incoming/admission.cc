@@ -24,11 +24,16 @@ Duration rest_of_thread() {
   constexpr Duration rest = 5ms;
   thread_local Duration cpu_at_last_rest = cpu_time_of_thread();
   thread_local SteadyTime end_of_rest;
+  // Reading the CPU time takes a system call, and that time can't pass faster than the clock's.
+  thread_local SteadyTime next_reading;
   const SteadyTime now = real_clock().steady();
-  if (const Duration cpu = cpu_time_of_thread(); cpu - cpu_at_last_rest > work_between_rests) {
+  if (now < next_reading) return end_of_rest - now;
+  const Duration cpu = cpu_time_of_thread();
+  if (cpu - cpu_at_last_rest > work_between_rests) {
     cpu_at_last_rest = cpu;
     end_of_rest = now + rest;
   }
+  next_reading = now + work_between_rests - (cpu - cpu_at_last_rest);
   return end_of_rest - now;
 }
 
