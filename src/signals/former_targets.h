@@ -8,7 +8,7 @@
 
 #include "signals/targets.h"
 
-namespace alloy::discovery {
+namespace alloy {
 
 class FormerTargets {
  public:
@@ -45,4 +45,4 @@ class FormerTargets {
   std::vector<Entry> by_hash_;
 };
 
-}  // namespace alloy::discovery
+}  // namespace alloy
