@@ -226,6 +226,27 @@ class Metrics(Story):
 class MetricsWithOnlyAnotherAddress(Metrics):
     has_tenants = False
 
+    def test_totals_stay_away_from_a_customer_who_takes_the_label(self):
+        alloy = self.enter(Alloy(self.folder, self.config("yx", aggregates=True), FLAGS))
+        self.await_results("yx")
+        # The first writer stays, with the second one's address, and the second one goes.
+        removed = self.sinks.pop("a")
+        self.assertEqual(alloy.reload(self.config("y", aggregates=True).replace('remote_write "b"', 'remote_write "a"')
+                                      .replace("remote_write.b.", "remote_write.a."))[0], 200)
+        self.await_results("y")
+        self.assertEqual(alloy.stop(), 0)
+        for customer, sink in {"a": removed, **self.sinks}.items():
+            self.assertEqual({dict(labels)["instance"] for labels in sink.series}, {customer})
+
+    def test_totals_go_on_when_pipelines_move_one_at_a_time(self):
+        config = self.config("xy", aggregates=True)
+        alloy = self.enter(Alloy(self.folder, config, FLAGS))
+        self.await_results("xy")
+        self.assertEqual(alloy.reload(config.replace(self.sinks["a"].address, self.sinks["b"].address))[0], 200)
+        self.sinks["a"] = self.sinks["b"]
+        self.await_results("xy")
+        self.assertNotIn("drops its totals", alloy.log())
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <ranges>
 #include <set>
+#include <utility>
 
 #include "base/text.h"
 #include "components/shared/outgoing/storage/served_by.h"
@@ -197,7 +198,8 @@ void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) 
   claim.place_ = place;
   if (!keys.leads_to_components) {
     claim.addresses_ = addresses_in(keys.next);
-    if (!has_loaded_) addresses_before_load_.merge(addresses_in(keys.former));
+    if (!has_loaded_ && !claim.keys_before_load_)
+      addresses_before_load_.merge(addresses_in(keys.former));
   }
   claim.keys_ = std::move(keys.next);
   if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
@@ -246,8 +248,16 @@ bool StoredData::has_former_owner(const QueuePlace& place, const std::string& ke
 
 bool StoredData::are_of_two_pipelines(const std::string& former, const std::string& next) const {
   const MutexLock lock(mutex_);
-  return former != next && addresses_before_load_.contains(former) &&
-         addresses_before_load_.contains(next);
+  const size_t writers_before = addresses_before_load_.count(next);
+  if (former == next || writers_before == 0 || !addresses_before_load_.contains(former))
+    return false;
+  // In the middle of a swap, an address has a writer more too.
+  if (is_loading()) return true;
+  const auto sends_there = [&](const auto& claim) {
+    return !claim->has_ended_ && claim->addresses_.contains(next);
+  };
+  return std::cmp_less_equal(std::ranges::count_if(claims_ | std::views::values, sends_there),
+                             writers_before);
 }
 
 bool StoredData::changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const {

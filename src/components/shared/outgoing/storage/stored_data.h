@@ -109,7 +109,7 @@ class StoredData final : public LoadObserver {
   // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether two addresses are those of two pipelines. A backend that has moved didn't have
-  // both before the last load.
+  // both before the last load, or has gained a writer, as when pipelines move one at a time.
   bool are_of_two_pipelines(const std::string& former, const std::string& next) const;
   // Tells whether such an address has taken the place of one in `former`.
   bool changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const;
@@ -162,7 +162,7 @@ class StoredData final : public LoadObserver {
   std::atomic<int> loads_ = 0;
   std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
-  std::set<std::string> addresses_before_load_ GUARDED_BY(mutex_);
+  std::multiset<std::string> addresses_before_load_ GUARDED_BY(mutex_);
   // The folders of each family, and those of each block in former items. It is empty when they have
   // to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
