@@ -341,6 +341,13 @@ service:
             metrics/3: {receivers: [forward/2], exporters: [otlp_http, prometheus]}""")
         self.check_tenants()
 
+    def test_spans_pass_the_connector_that_also_carries_their_totals(self):
+        self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [forward]},
+            metrics/all: {receivers: [forward], exporters: [prometheus]},
+            traces/in: {receivers: [otlp], exporters: [forward]},
+            traces/out: {receivers: [forward], exporters: [otlp_http]}""")
+        eventually(lambda: {headers["X-Scope-OrgID"] for _, headers, _ in list(self.requests)} == {"a", "b"})
+
     def test_an_exporter_without_tenants_has_one_total_behind_a_connector_of_its_own(self):
         self.count("""metrics: {receivers: [span_metrics, service_graph], exporters: [otlp_http, forward]},
             metrics/all: {receivers: [forward], exporters: [prometheus]}""")

@@ -82,7 +82,7 @@ class TotalsJoiner {
     bool is_needed_apart = false;
     bool is_grouped = false;
     for (size_t i = 0; i < pipelines().size(); ++i) {
-      if (!contains(ids(i, "receivers"), connector.key, &YamlNode::text)) continue;
+      if (!has_totals(i, "receivers", connector.key)) continue;
       DividedExporters divided = divide(pipelines()[i].value);
       is_needed_apart |= !divided.apart.items.empty();
       is_grouped |= divided.has_grouping_batch;
@@ -103,8 +103,7 @@ class TotalsJoiner {
     add_member(Settings(root_).at("connectors"), std::move(connector));
     if (!is_needed_apart) return;
     for (size_t i = 0; i < pipelines().size(); ++i)
-      if (contains(ids(i, "exporters"), id, &YamlNode::text))
-        ids(i, "exporters").push_back(text_node(copy));
+      if (has_totals(i, "exporters", id)) ids(i, "exporters").push_back(text_node(copy));
     for (const auto& [i, divided] : behind) {
       std::vector<YamlNode>& receivers = ids(i, "receivers");
       if (divided.apart.items.empty()) {
@@ -122,6 +121,11 @@ class TotalsJoiner {
     }
   }
 
+  // A `forward` may carry other signals beside the totals, and those keep their way.
+  bool has_totals(size_t pipeline, std::string_view key, const std::string& connector) {
+    return contains(ids(pipeline, key), connector, &YamlNode::text) &&
+           (type_of(connector) != "forward" || type_of(pipelines()[pipeline].key) == "metrics");
+  }
   const YamlNode* settings_of(std::string_view connector) const {
     return member_or_null(root_, "connectors").find(connector);
   }
