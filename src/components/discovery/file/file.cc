@@ -124,8 +124,10 @@ void limit_long_targets(FileContent& content, size_t& long_bytes) {
   content.stamp.is_sure &= long_bytes == before;
 }
 
-Result<Scan> scan_files(const std::vector<std::string>& patterns, const Stamps& known) {
+Result<Scan> scan_files(const std::vector<std::string>& patterns, const Stamps& known,
+                        const TargetSink& sink) {
   Scan scan;
+  std::optional<FormerTargets> former;  // Most scans read no file, and needn't hash the targets.
   size_t long_bytes = 0;
   for (const std::string& pattern : patterns) {
     TRY(const std::vector<std::string> paths, matching_paths(pattern));
@@ -133,8 +135,11 @@ Result<Scan> scan_files(const std::vector<std::string>& patterns, const Stamps& 
       if (scan.files.contains(path)) continue;
       FileContent content{.stamp = stamp_of(path)};  // Taken before it is read.
       const auto before = known.find(path);
-      if (before == known.end() || !before->second.says_same(content.stamp))
+      if (before == known.end() || !before->second.says_same(content.stamp)) {
+        if (!former) former.emplace(sink.list());
+        const FormerTargets::Scope sharing(&*former);
         content.groups = read_groups(path, content.guessed_line);
+      }
       limit_long_targets(content, long_bytes);
       std::error_code ignored;
       scan.has_links |= std::filesystem::is_symlink(path, ignored);
@@ -192,9 +197,7 @@ Task<> File::run(TargetSink& sink, StopToken stop) {
     const SteadyTime started = context_.clock.steady();
     Result<Scan> scan = co_await run_blocking(context_.executor.blocking(),
                                               [files = arguments_.files, known = stamps_, &sink] {
-                                                const FormerTargets former(sink.list());
-                                                const FormerTargets::Scope sharing(&former);
-                                                return scan_files(files, known);
+                                                return scan_files(files, known, sink);
                                               });
     scan_durations_.observe(context_.clock.steady() - started);
     if (!scan) {  // All targets are kept until the result is known.
