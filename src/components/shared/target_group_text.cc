@@ -5,8 +5,8 @@
 #include <map>
 
 #include "base/text.h"
+#include "components/shared/scraping/former_targets.h"
 #include "net/http/http_message.h"
-#include "signals/former_targets.h"
 #include "signals/otlp/request_budget.h"
 #include "text/json_document.h"
 #include "text/yaml.h"

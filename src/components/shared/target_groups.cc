@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "signals/former_targets.h"
+#include "components/shared/scraping/former_targets.h"
 #include "signals/long_targets.h"
 
 namespace alloy::discovery {

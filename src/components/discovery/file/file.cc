@@ -11,8 +11,8 @@
 #include "base/ascii.h"
 #include "components/discovery/shared/discovery.h"
 #include "components/discovery/shared/refresh.h"
+#include "components/shared/scraping/former_targets.h"
 #include "components/shared/target_group_text.h"
-#include "signals/former_targets.h"
 #include "signals/long_targets.h"
 #include "text/saved_text.h"
 

@@ -5,7 +5,7 @@
 #include <boost/asio/this_coro.hpp>
 
 #include "base/scoped_executor.h"
-#include "signals/former_targets.h"
+#include "components/shared/scraping/former_targets.h"
 #include "signals/long_targets.h"
 
 namespace alloy::discovery {
