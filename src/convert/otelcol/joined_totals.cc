@@ -82,10 +82,15 @@ class TotalsJoiner {
     bool is_needed_apart = false;
     bool is_grouped = false;
     for (size_t i = 0; i < pipelines().size(); ++i) {
-      if (!has_totals(i, "receivers", connector.key)) continue;
+      if (!contains(ids(i, "receivers"), connector.key, &YamlNode::text)) continue;
       DividedExporters divided = divide(pipelines()[i].value);
-      is_needed_apart |= !divided.apart.items.empty();
       is_grouped |= divided.has_grouping_batch;
+      if (!has_totals(i, "receivers", connector.key)) {
+        // A connector asks for the sender on behalf of all its signals.
+        is_grouped |= !divided.apart.items.empty();
+        continue;
+      }
+      is_needed_apart |= !divided.apart.items.empty();
       if (!divided.joined.items.empty()) behind.emplace_back(i, std::move(divided));
     }
     const std::string id = connector.key;
@@ -167,7 +172,7 @@ class TotalsJoiner {
   // These are the ids of the components that use the sender's identity.
   const std::set<std::string> processors_;
   std::set<std::string> exporters_;            // A connector counts if it leads to one of them.
-  std::set<std::string> grouping_connectors_;  // They lead to a batch for each sender.
+  std::set<std::string> grouping_connectors_;  // They ask for a sender that no total needs.
   std::set<std::string> seen_;
 };
 
