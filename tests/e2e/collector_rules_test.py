@@ -492,7 +492,7 @@ class Commands(RulesStory):
         writer = "prometheusremotewrite: {endpoint: 'http://a', auth: {authenticator: %s}}"
         for text, expected in [
                 (SMALL.replace("http:", "http:\n        dialer: {}"), '"dialer"\n'),
-                (with_exporter("otlp_grpc: {endpoint: 'a:1', user_agent: a}"), "so requests name this program\n"),
+                (with_exporter("otlp_grpc: {endpoint: 'a:1', proxy_url: 'http://p'}"), "so requests don't go through this proxy\n"),
                 (with_exporter("otlp_grpc: {endpoint: host}"), "without a port, so it uses 443"),
                 (SMALL.replace("batch", "resource").replace("timeout: 1s", ""), "has no attributes"),
                 (with_exporter("otlp: {endpoint: 'a:1', storage: file_storage}"), '"storage" at this place'),
