@@ -56,7 +56,7 @@ class OnlyTheAddressDiffers(StoreStory):
     def test_undecided_traces_of_a_removed_customer_wait_for_its_return(self):
         clients, config = self.start_sampling()
         self.reload(config(x="b"))
-        self.reload(config(x="a", y="b"))
+        self.restart(config(x="a", y="b"))
         self.check_traces(clients)
 
     def test_undecided_traces_follow_a_backend_that_moves(self):
