@@ -11,6 +11,11 @@ namespace alloy::net {
 // From any thread. For one request at a time.
 class Throttle {
  public:
+  // If hundreds of bodies may be held back at once, each gets small buffers under a memory limit.
+  enum class Bodies : unsigned char { few, hundreds };
+  explicit Throttle(Bodies bodies = Bodies::few) : bodies_(bodies) {}
+
+  bool is_one_of_hundreds() const { return bodies_ == Bodies::hundreds; }
   void close() {
     const MutexLock lock(mutex_);
     is_closed_ = true;
@@ -32,6 +37,7 @@ class Throttle {
   }
 
  private:
+  const Bodies bodies_;
   mutable Mutex mutex_;
   bool is_closed_ GUARDED_BY(mutex_) = false;
   std::function<void()> resume_ GUARDED_BY(mutex_);

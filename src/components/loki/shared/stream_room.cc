@@ -11,6 +11,7 @@ namespace {
 constexpr uint64_t limit_per_byte = 32;
 constexpr uint64_t limit_per_turn = 16 << 20;
 constexpr uint64_t turns_min = 2;
+constexpr size_t unread_bytes_min = size_t{8} << 10;
 // Nearly every read ends within a line, so only longer rests count.
 constexpr size_t counted_open_bytes_min = 16 << 10;
 // A line that is in the log already ends much sooner. Other lines may stay open for a minute.
@@ -28,6 +29,10 @@ StreamRoom::StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_b
       unread_bytes_max_(unread_bytes_max),
       clock_(clock),
       free_turns_(std::max(limit_of(memory) / limit_per_turn, turns_min)) {}
+
+std::shared_ptr<net::AnswerStream> StreamRoom::make_stream() {
+  return std::make_shared<net::AnswerStream>(unread_bytes_min, net::Throttle::Bodies::hundreds);
+}
 
 size_t StreamRoom::unread_bytes_per_seat() const {
   return std::clamp<uint64_t>(share_bytes_ / seats_, unread_bytes_min, unread_bytes_max_);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <list>
+#include <memory>
 #include <optional>
 
 #include "base/clock.h"
@@ -17,7 +18,8 @@ namespace alloy::loki {
 class StreamRoom {
  public:
   // An answer may be ahead of its reader by this much until its seat allows more.
-  static constexpr size_t unread_bytes_min = size_t{8} << 10;
+  // Returns the stream for one container's log. It begins with the smallest buffers.
+  static std::shared_ptr<net::AnswerStream> make_stream();
 
   StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_bytes_max = 1 << 20);
 

@@ -23,7 +23,9 @@ namespace alloy::net {
 
 class AnswerStream {
  public:
-  explicit AnswerStream(size_t unread_max = 1 << 20) : unread_max_(unread_max) {}
+  explicit AnswerStream(size_t unread_max = 1 << 20,
+                        Throttle::Bodies bodies = Throttle::Bodies::few)
+      : unread_max_(unread_max), throttle_(std::make_shared<Throttle>(bodies)) {}
 
   // Sends the request and takes its answer until it ends, whatever its status. Once.
   static Task<> fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<HttpClient> client,
@@ -48,7 +50,7 @@ class AnswerStream {
   Task<std::optional<size_t>> await_bytes(StopToken stop);
 
   std::atomic<size_t> unread_max_;
-  std::shared_ptr<Throttle> throttle_ = std::make_shared<Throttle>();
+  const std::shared_ptr<Throttle> throttle_;
   Event changed_;
   mutable Mutex mutex_;
   std::string unread_ GUARDED_BY(mutex_);

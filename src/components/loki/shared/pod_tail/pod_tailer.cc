@@ -247,7 +247,7 @@ std::string PodTailer::log_url(Run run) const {
 
 // One connection, to its end. Its end is no error, nor is that of its lifetime.
 Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
-  const auto stream = std::make_shared<net::AnswerStream>(StreamRoom::unread_bytes_min);
+  const auto stream = StreamRoom::make_stream();
   net::Request request{.url = log_url(run), .timeout = connection_lifetime, .body_size_max = 0};
   request.on_head = [this](const net::Response& head) {
     if (head.is_success()) settings_.opened->notify();

@@ -320,7 +320,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   if (from_ == From::beginning) since_ns = 0;
   CO_TRY(std::string url, co_await engine_->url_of(logs_path(since_ns, std::nullopt), stop));
   TaskGroup filling(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
-  const auto stream = std::make_shared<net::AnswerStream>(StreamRoom::unread_bytes_min);
+  const auto stream = StreamRoom::make_stream();
   StopSource give_up;
   const std::stop_callback pass_on(stop, [&give_up] { give_up.request_stop(); });
   net::Request request{.url = std::move(url), .timeout = 0s, .body_size_max = 0};

@@ -210,6 +210,15 @@ std::string endpoint(void* easy, CURLINFO ip_info, CURLINFO port_info) {
   return join_host_port(ip, static_cast<uint16_t>(port));
 }
 
+// libcurl keeps a second buffer of this size for a paused answer.
+long buffer_bytes_for(const Throttle* throttle) {
+  if (throttle == nullptr) return 128 << 10;
+  constexpr uint64_t held_max = 16 << 10;
+  if (!throttle->is_one_of_hundreds()) return held_max;
+  return std::max(static_cast<long>(bytes_of_share({.parts = 16384, .bytes_max = held_max})),
+                  4L << 10);
+}
+
 }  // namespace
 
 CurlLists::~CurlLists() {
@@ -231,9 +240,7 @@ void prepare_easy(void* easy, Exchange& exchange, CurlLists& lists, char* error_
   set(easy, CURLOPT_QUICK_EXIT, 1L);
   set(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   set(easy, CURLOPT_MAXAGE_CONN, (milliseconds_up(exchange.idle_timeout) + 999) / 1000);
-  // Hundreds of throttled answers may be open, and libcurl keeps a second buffer for a paused one.
-  const auto held = static_cast<long>(bytes_of_share({.parts = 16384, .bytes_max = 16 << 10}));
-  set(easy, CURLOPT_BUFFERSIZE, exchange.throttle ? std::max(held, 4L << 10) : 128L << 10);
+  set(easy, CURLOPT_BUFFERSIZE, buffer_bytes_for(exchange.throttle.get()));
   set(easy, CURLOPT_ERRORBUFFER, error_buffer);
   set<long>(easy, CURLOPT_HTTP_VERSION,
             exchange.allows_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1);

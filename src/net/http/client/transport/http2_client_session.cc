@@ -9,12 +9,13 @@ namespace alloy::net {
 namespace {
 
 // A server may send this much in advance.
+constexpr int32_t held_answer_window = 128 << 10;
 constexpr int32_t flowing_answer_window = 4 << 20;
 constexpr uint32_t all_answers_window = 16 << 20;
 
-// An answer whose reader holds it back takes this much memory, and there may be hundreds of them.
-uint32_t held_answer_window() {
-  const uint64_t share = bytes_of_share({.parts = 4096, .bytes_max = 128 << 10});
+// An answer that is held back takes its window in memory, and there may be hundreds of them.
+uint32_t first_answer_window() {
+  const uint64_t share = bytes_of_share({.parts = 4096, .bytes_max = held_answer_window});
   return static_cast<uint32_t>(std::max<uint64_t>(share, 16 << 10));
 }
 
@@ -23,7 +24,7 @@ uint32_t held_answer_window() {
 Http2ClientSession::Http2ClientSession(std::shared_ptr<SocketStream> socket, AnyExecutor strand,
                                        const KeepAliveOptions& keep_alive)
     : Session(std::move(socket), std::move(strand), real_clock(),
-              {.stream_window = held_answer_window(),
+              {.stream_window = first_answer_window(),
                .connection_window = all_answers_window,
                .heartbeat = http2::Heartbeat(keep_alive.ping_after, keep_alive.ping_timeout)}),
       idle_timeout_(keep_alive.idle_timeout) {}
@@ -61,10 +62,12 @@ void Http2ClientSession::confirm(const Http2Request& request, size_t size) {
   flush();
 }
 
-void Http2ClientSession::widen_window(const Http2Request& request) {
+void Http2ClientSession::widen_window(const Http2Request& request, const Throttle* throttle) {
   if (!is_open() || request.is_closed || request.is_in_ended) return;
-  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, request.id,
-                                        flowing_answer_window);
+  if (throttle != nullptr && throttle->is_one_of_hundreds()) return;
+  nghttp2_session_set_local_window_size(
+      session_, NGHTTP2_FLAG_NONE, request.id,
+      throttle != nullptr ? held_answer_window : flowing_answer_window);
 }
 
 void Http2ClientSession::end(Http2Request& request, const http2::Outgoing* borrowed) {

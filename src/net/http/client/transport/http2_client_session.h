@@ -9,6 +9,7 @@
 
 #include "net/http/client/http_client_options.h"
 #include "net/http2/session.h"
+#include "net/socket/throttle.h"
 
 namespace alloy::net {
 
@@ -51,8 +52,8 @@ class Http2ClientSession final : public http2::Session {
   void begin(const std::shared_ptr<Http2Request>& request, std::span<const http2::Field> fields);
   // Lets the server send this much more of an answer.
   void confirm(const Http2Request& request, size_t size);
-  // Lets it send more in advance, for a reader that takes whatever comes.
-  void widen_window(const Http2Request& request);
+  // Lets the server send more in advance, and most if the reader has no throttle.
+  void widen_window(const Http2Request& request, const Throttle* throttle = nullptr);
   // Cancels what is left of a request, and lets go of a body that it has borrowed. If the server
   // has been silent all along, it has to answer a ping before it gets further requests.
   void end(Http2Request& request, const http2::Outgoing* borrowed = nullptr);

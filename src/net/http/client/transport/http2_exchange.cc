@@ -28,7 +28,7 @@ class ExchangeRequest final : public Http2Request {
 
   bool take_head() override {
     keep(receiver().receive_head_line(""));
-    if (!is_interim_ && !exchange_.throttle) session_.widen_window(*this);
+    if (!is_interim_) session_.widen_window(*this, exchange_.throttle.get());
     return !is_interim_;
   }
 
