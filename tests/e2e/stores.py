@@ -138,7 +138,7 @@ def all_stores():
 
 
 class Backend(Server):
-    """A destination is the first part of the path, followed by "/" and the tenant if there is one."""
+    """A destination is the first part of the path, followed by "/" and the tenant or the header X-Customer-Token if there is one."""
 
     def __init__(self):
         self.status = 503
@@ -157,7 +157,8 @@ class Backend(Server):
                 body = self.rfile.read(size)
                 if len(body) < size:
                     return  # The program was killed.
-                destination = "/".join([self.path.split("/")[1], *self.headers.get_all("X-Scope-OrgID", [])])
+                destination = "/".join([self.path.split("/")[1], *self.headers.get_all("X-Scope-OrgID", []),
+                                        *self.headers.get_all("X-Customer-Token", [])])
                 if (status := outer.own_status.get(destination, outer.status)) != 200:
                     outer.failures.append((destination, status))
                     return self.refuse(status)

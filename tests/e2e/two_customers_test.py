@@ -1,4 +1,6 @@
 """Two pipelines swap their labels, or one takes the label of the other. Nothing of a customer may reach the other one."""
+import contextlib
+import http.client
 import subprocess
 import unittest
 
@@ -29,12 +31,13 @@ class OnlyTheAddressDiffers(StoreStory):
         self.reload(config("yx"))
         self.check_arrivals({site: client.acknowledged for site, client in clients.items()})
 
-    def start_sampling(self):
+    def start_sampling(self, exporter_to=None):
         """Returns the clients, and a function that gives the pipelines of their sites to labels."""
+        exporter_to = exporter_to or (lambda label, site: exporter(label, self.backend.url(site)))
         clients = {site: Client("spans") for site in "ab"}
 
         def config(**site_of_label):
-            return "".join(clients[site].receiver(f"{SAMPLER}.{label}") + exporter(label, self.backend.url(site))
+            return "".join(clients[site].receiver(f"{SAMPLER}.{label}") + exporter_to(label, site)
                            + processor(SAMPLER, label, "spans", [f"{EXPORTER}.{label}"]).replace('"20ms"', '"1h"')
                            for label, site in site_of_label.items())
         self.backend.status = 200
@@ -52,6 +55,20 @@ class OnlyTheAddressDiffers(StoreStory):
         clients, config = self.start_sampling()
         self.reload(config(x="b", y="a"))
         self.check_traces(clients)
+
+    def exporter_with_token(self, label, token):
+        return exporter(label, self.backend.url("shared")).replace("client {\n", f'client {{\nheaders = {{"X-Customer-Token" = "{token}"}}\n')
+
+    def test_undecided_traces_stay_with_their_token(self):
+        clients, config = self.start_sampling(self.exporter_with_token)
+        self.reload(config(x="b", y="a"))
+        self.check_traces({f"shared/{token}": client for token, client in clients.items()})
+
+    def test_undecided_traces_follow_a_renewed_token(self):
+        clients, config = self.start_sampling(self.exporter_with_token)
+        self.reload(config(x="a", y="b").replace('Token" = "a"', 'Token" = "renewed"'))
+        self.assertEqual(self.alloy.metric_sum("otelcol_processor_tail_sampling_sampling_traces_on_memory"), 2 * ITEMS)
+        self.check_traces({"shared/renewed": clients["a"], "shared/b": clients["b"]})
 
     def test_undecided_traces_of_a_removed_customer_wait_for_its_return(self):
         clients, config = self.start_sampling()
@@ -167,8 +184,6 @@ class OnlyTheAddressDiffers(StoreStory):
 
 
 class Metrics(Story):
-    has_tenants = True
-
     def setUp(self):
         super().setUp()
         self.sinks = {"a": self.enter(Sink()), "b": self.enter(Sink())}
@@ -178,12 +193,14 @@ class Metrics(Story):
                 self.answer(200, b'# TYPE orders_total counter\norders_total{customer="%s",pod="p"} 1\n' % self.path[1:].encode())
         self.target = self.enter(Server(Target))
 
+    def endpoint_of(self, customer, sink):
+        return endpoint("prometheus.remote_write", f"http://{sink.address}", f'headers = {{"X-Scope-OrgID" = "{customer}"}}')
+
     def config(self, labels, aggregates):
         text = ""
         for label, (customer, sink) in zip(labels, self.sinks.items()):
             output = f"prometheus.remote_write.{customer}.receiver"
-            text += block("prometheus.remote_write", customer, endpoint(
-                "prometheus.remote_write", f"http://{sink.address}", f'headers = {{"X-Scope-OrgID" = "{customer}"}}' * self.has_tenants))
+            text += block("prometheus.remote_write", customer, self.endpoint_of(customer, sink))
             if aggregates:
                 text += block("prometheus.aggregate", label, f'interval = "1s"\nmax_delay = "1s"\nforward_to = [{output}]\n'
                               'rule {\nmatch = "orders_total"\nwithout = ["pod"]\n}')
@@ -209,6 +226,8 @@ class Metrics(Story):
         else:
             self.assertEqual(alloy.reload(self.config("yx", aggregates))[0], 200)
         self.await_results("yx")
+        if aggregates:
+            self.assertTrue(any('reason="other_tenant"' in series for series in alloy.metrics()))
         self.assertEqual(alloy.stop(), 0)
         for customer, sink in self.sinks.items():
             self.assertEqual({dict(labels)["instance"] for labels in sink.series}, {customer})
@@ -224,7 +243,8 @@ class Metrics(Story):
 
 
 class MetricsWithOnlyAnotherAddress(Metrics):
-    has_tenants = False
+    def endpoint_of(self, customer, sink):
+        return endpoint("prometheus.remote_write", f"http://{sink.address}")
 
     def test_totals_stay_away_from_a_customer_who_takes_the_label(self):
         alloy = self.enter(Alloy(self.folder, self.config("yx", aggregates=True), FLAGS))
@@ -246,6 +266,24 @@ class MetricsWithOnlyAnotherAddress(Metrics):
         self.sinks["a"] = self.sinks["b"]
         self.await_results("xy")
         self.assertNotIn("drops its totals", alloy.log())
+
+
+class MetricsWithOnlyAnotherToken(Metrics):
+    def setUp(self):
+        super().setUp()
+        sinks = self.sinks
+
+        class Gateway(Quiet):
+            def do_POST(self):
+                body = self.rfile.read(int(self.headers["Content-Length"]))
+                sink = sinks[self.headers["Authorization"].removeprefix("Bearer ")]
+                with contextlib.closing(http.client.HTTPConnection(sink.address)) as connection:
+                    connection.request("POST", self.path, body)
+                    self.answer(connection.getresponse().status, b"")
+        self.gateway = self.enter(Server(Gateway))
+
+    def endpoint_of(self, customer, sink):
+        return endpoint("prometheus.remote_write", f"http://{self.gateway.address}", f'bearer_token = "{customer}"')
 
 
 if __name__ == "__main__":

@@ -200,6 +200,9 @@ bool Aggregate::follow_destinations() {
     if (stored != nullptr && stored->is_loading() && moment_ == Moment::running) return false;
     logger().warn(
         "this node drops its totals, because the results go to another tenant or account");
+    const size_t unsent =
+        aggregator_->close_at_stop().results.remove([](const Series&) { return true; });
+    dropped_counter(options().metrics, "other_tenant").add(static_cast<double>(unsent));
     sharing_ ? sharing_->forget_totals() : aggregator_->begin_again("");
   }
   destinations_ = std::move(key);

@@ -19,8 +19,7 @@ Replaced find_replaced(const OutputIdentity& former, const OutputIdentity& prese
     const std::string key = reader_key_of({each});
     bool has_successor = false;
     for (size_t i = 0; i < present.size(); ++i) {
-      if (stored != nullptr && stored->are_of_two_pipelines(each.address, present[i].address))
-        continue;
+      if (stored != nullptr && stored->are_of_two_pipelines(each, present[i])) continue;
       const std::string next = reader_key_of({present[i]});
       if (!has_replacement({key}, {next}) || may_turn_into(next, key))
         has_predecessor[i] = has_successor = true;

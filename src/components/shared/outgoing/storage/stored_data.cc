@@ -43,12 +43,21 @@ size_t count_equal_ids(std::string_view left, std::string_view right) {
   return count;
 }
 
-std::set<std::string> addresses_in(const std::vector<std::string>& keys) {
-  std::set<std::string> addresses;
+// Returns a destination's address with its account, or else with its token. The content of a token
+// file is left out, since it is renewed without a reload.
+std::string login_of(const DestinationIdentity& destination) {
+  const std::string& secret = destination.secret;
+  return destination.address + '\n' +
+         (destination.account.empty() ? secret.substr(0, secret.find(token_file_mark))
+                                      : destination.account);
+}
+
+std::set<std::string> logins_in(const std::vector<std::string>& keys) {
+  std::set<std::string> logins;
   for (const std::string& key : keys)
-    for (DestinationIdentity& each : destinations_of_reader(key))
-      if (!each.address.empty()) addresses.insert(std::move(each.address));
-  return addresses;
+    for (const DestinationIdentity& each : destinations_of_reader(key))
+      if (!each.address.empty()) logins.insert(login_of(each));
+  return logins;
 }
 
 }  // namespace
@@ -167,10 +176,10 @@ void StoredData::begin_load() {
   if (++loads_ > 1) return;
   const MutexLock lock(mutex_);
   forget_ended_claims();
-  addresses_before_load_.clear();
+  logins_before_load_.clear();
   for (const auto& [folder, claim] : claims_) {
     if (claim->age == Claim::Age::has_looked) claim->age = Claim::Age::is_old;
-    addresses_before_load_.insert(claim->addresses_.begin(), claim->addresses_.end());
+    logins_before_load_.insert(claim->logins_.begin(), claim->logins_.end());
   }
 }
 
@@ -197,9 +206,8 @@ void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) 
   const MutexLock lock(mutex_);
   claim.place_ = place;
   if (!keys.leads_to_components) {
-    claim.addresses_ = addresses_in(keys.next);
-    if (!has_loaded_ && !claim.keys_before_load_)
-      addresses_before_load_.merge(addresses_in(keys.former));
+    claim.logins_ = logins_in(keys.next);
+    if (!has_loaded_ && !claim.keys_before_load_) logins_before_load_.merge(logins_in(keys.former));
   }
   claim.keys_ = std::move(keys.next);
   if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
@@ -246,15 +254,17 @@ bool StoredData::has_former_owner(const QueuePlace& place, const std::string& ke
   });
 }
 
-bool StoredData::are_of_two_pipelines(const std::string& former, const std::string& next) const {
+bool StoredData::are_of_two_pipelines(const DestinationIdentity& former,
+                                      const DestinationIdentity& next) const {
+  const std::string gone = login_of(former);
+  const std::string added = login_of(next);
   const MutexLock lock(mutex_);
-  const size_t writers_before = addresses_before_load_.count(next);
-  if (former == next || writers_before == 0 || !addresses_before_load_.contains(former))
-    return false;
-  // In the middle of a swap, an address has a writer more too.
+  const size_t writers_before = logins_before_load_.count(added);
+  if (gone == added || writers_before == 0 || !logins_before_load_.contains(gone)) return false;
+  // In the middle of a swap, a destination also has one more writer.
   if (is_loading()) return true;
   const auto sends_there = [&](const auto& claim) {
-    return !claim->has_ended_ && claim->addresses_.contains(next);
+    return !claim->has_ended_ && claim->logins_.contains(added);
   };
   return std::cmp_less_equal(std::ranges::count_if(claims_ | std::views::values, sends_there),
                              writers_before);
@@ -262,11 +272,11 @@ bool StoredData::are_of_two_pipelines(const std::string& former, const std::stri
 
 bool StoredData::changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const {
   const auto lacks = [](const OutputIdentity& all, const DestinationIdentity& one) {
-    return std::ranges::find(all, one.address, &DestinationIdentity::address) == all.end();
+    return std::ranges::find(all, login_of(one), login_of) == all.end();
   };
   return std::ranges::any_of(former, [&](const DestinationIdentity& gone) {
     return lacks(next, gone) && std::ranges::any_of(next, [&](const DestinationIdentity& added) {
-             return lacks(former, added) && are_of_two_pipelines(gone.address, added.address);
+             return lacks(former, added) && are_of_two_pipelines(gone, added);
            });
   });
 }

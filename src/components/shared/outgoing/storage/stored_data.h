@@ -72,7 +72,7 @@ class StoredData final : public LoadObserver {
     QueuePlace place_;
     std::vector<std::string> keys_;
     std::optional<std::vector<std::string>> keys_before_load_;
-    std::set<std::string> addresses_;  // It is empty for a queue that leads to other components.
+    std::set<std::string> logins_;  // A queue that leads to other components has none.
   };
   void claim(const std::string& folder, const std::shared_ptr<Claim>& claim);
   // Calls `use` if no queue has claimed the folder. No queue can claim it during the call.
@@ -108,10 +108,11 @@ class StoredData final : public LoadObserver {
   // Tells whether the present load has taken a reader's destinations from another, remaining
   // component.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
-  // Tells whether two addresses are those of two pipelines. A backend that has moved didn't have
-  // both before the last load, or has gained a writer, as when pipelines move one at a time.
-  bool are_of_two_pipelines(const std::string& former, const std::string& next) const;
-  // Tells whether such an address has taken the place of one in `former`.
+  // Tells whether two destinations belong to two pipelines, and aren't one backend before and after
+  // a move or a new token: both were in use before the last load, and `next` has gained no writer.
+  bool are_of_two_pipelines(const DestinationIdentity& former,
+                            const DestinationIdentity& next) const;
+  // Tells whether another pipeline's destination has taken the place of one in `former`.
   bool changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const;
   // Tells whether the queue at `place` stands for the processor that has left a backlog in the
   // folder `former`. It must be new, and no new one may have a nearer id. Several may tie.
@@ -162,7 +163,7 @@ class StoredData final : public LoadObserver {
   std::atomic<int> loads_ = 0;
   std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
-  std::multiset<std::string> addresses_before_load_ GUARDED_BY(mutex_);
+  std::multiset<std::string> logins_before_load_ GUARDED_BY(mutex_);
   // The folders of each family, and those of each block in former items. It is empty when they have
   // to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
