@@ -95,7 +95,7 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
     found.merge(find_errors_by_loading(config.source, rules));
   std::vector<std::string> errors;
   for (const syntax::Diagnostic& each : found) {
-    // The wiring is ours, so the user can do nothing about it.
+    // The translation connects the components, so the user can't act on this warning.
     if (each.message.starts_with("nothing uses what ")) continue;
     auto& texts = each.severity == syntax::Severity::error ? errors : config.warnings;
     std::string text = config.describe(each);
@@ -105,7 +105,7 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
   return fail(fmt::format("{}", fmt::join(errors, "\n")), ErrorKind::invalid);
 }
 
-// All queues have one place, so only the first `wal` can be followed.
+// All queues share one folder, so only the first exporter's `wal` setting is used.
 std::string take_wal_directory(YamlNode& root) {
   using namespace convert::otelcol;
   YamlNode* const exporters = convert::Settings(root).find("exporters");
@@ -137,10 +137,10 @@ std::vector<std::string> paths_matching(const std::string& pattern) {
   return paths;
 }
 
-// The paths in a file of jobs begin at its folder. One that only leads somewhere from the working
-// folder stays, since earlier releases looked there.
+// Paths in a file of scrape jobs are relative to its folder. A path that only exists relative to
+// the working folder is kept, since earlier releases looked there.
 void resolve_paths(YamlNode& node, std::string_view key, const std::filesystem::path& folder) {
-  if (key == "labels" || key.ends_with("params")) return;  // Users choose the keys of these.
+  if (key == "labels" || key.ends_with("params")) return;  // Users choose the keys in these maps.
   for (YamlNode& item : node.items) resolve_paths(item, key, folder);
   for (YamlMember& member : node.members) resolve_paths(member.value, member.key, folder);
   if (!node.is_scalar() || node.text.empty() || !(key.ends_with("_file") || key == "files")) return;

@@ -18,17 +18,17 @@ struct CollectorSources {
   std::vector<std::string> locations;  // The values of --config.
   std::vector<std::string> settings;   // The values of --set.
   std::vector<std::string> feature_gates;
-  StopToken stop = {};  // It ends downloads.
+  StopToken stop = {};  // A stop request ends downloads.
 };
 
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
-  std::vector<convert::otelcol::Replacement> replacements;  // The source has their values.
+  std::vector<convert::otelcol::Replacement> replacements;  // `source` has their values filled in.
   convert::KnownGuards guards;
-  std::string wal_directory;  // An exporter names this as a lasting place. It may be empty.
+  std::string wal_directory;  // The folder that an exporter's `wal` names. It may be empty.
   std::vector<std::string> log_paths;
-  // Returns an error in the source as one at its place in the YAML.
+  // Formats an error in the translated text with its position in the original YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };
 

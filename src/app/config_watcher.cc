@@ -18,11 +18,11 @@ namespace {
 
 // Polling finds what inotify can't see: network file systems, and links into other folders.
 constexpr Duration config_poll_frequency = 5s;
-// A content must last this long. One that doesn't was a file that was still being written.
+// New content must stay unchanged this long, or the file is still being written.
 constexpr Duration content_rest_time = 300ms;
 // A generator may pause between two blocks, but a program may also never close the file.
 constexpr Duration writer_wait_max = 1min;
-// The pause between the attempts for one content doubles up to this.
+// The pause between attempts to load the same content doubles up to this limit.
 constexpr Duration config_retry_pause_max = 5min;
 constexpr const char* server_guard_file = "server-guard";
 
@@ -35,8 +35,8 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
-// A text that is cut between two blocks is still valid. Other guards are within the components
-// that they guard, or are referred to, so only the server's can get lost that way.
+// A file cut off between two blocks is still valid. Only the `http` block's protection can get lost
+// that way, since other guards are inside their components or are referred to.
 bool configures_server(const syntax::SourcePointer& source) {
   const auto file = syntax::parse_file(source);
   return file && std::ranges::any_of((*file)->body(), [](const syntax::Statement* statement) {
@@ -90,7 +90,7 @@ Task<ConfigWatcher::Contents> ConfigWatcher::read() const {
   });
 }
 
-// A start loads what the watcher of the last run has refused to load.
+// At the start, files are loaded even if the last run's watcher refused them.
 Task<> ConfigWatcher::begin() {
   seen_ = co_await read();
   for (const std::string& file : seen_.files_without_blocks)
@@ -126,7 +126,7 @@ Task<> ConfigWatcher::run(StopToken stop) {
   if (lock_file) co_await lock_file->end();
 }
 
-// Nothing shows a writer that belongs to another user, or that closes the file between two blocks.
+// A writer can't be detected if it is another user's, or closes the file between two blocks.
 bool ConfigWatcher::may_be_unfinished(const Contents& contents) const {
   if (contents.has_writer) {
     options_.logger.info("the changed configuration is still open for writing");

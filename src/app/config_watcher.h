@@ -32,8 +32,8 @@ std::vector<std::string> remember_server_block(std::span<const syntax::SourcePoi
 class ConfigWatcher {
  public:
   struct Options {
-    std::string path;       // A file or a folder.
-    std::string lock_file;  // Empty if there is none.
+    std::string path;       // The configuration's file or folder.
+    std::string lock_file;  // The path is empty if there is no lock file.
     Executor& executor;
     Clock& clock;
     Logger logger;
@@ -56,7 +56,7 @@ class ConfigWatcher {
 
  private:
   struct Contents {
-    std::string hash;  // Of the texts, or of the error that prevents reading them.
+    std::string hash;  // The hash of the files' contents, or of the error from reading them.
     std::vector<std::string> files_without_blocks = {};
     bool is_empty = false;
     bool configures_server = false;

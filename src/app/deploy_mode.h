@@ -1,4 +1,4 @@
-// Tells how this program came to the machine, for what it says of itself.
+// Tells how this program was installed, which it reports about itself.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Configurations that may be another program's: read, and converted if they are.
+// Reads a configuration, and converts it if it is in another program's format.
 #pragma once
 
 #include <functional>
@@ -16,9 +16,9 @@ namespace alloy::app {
 bool is_collector_format(const SourceOptions& options);
 bool is_converted(const SourceOptions& options, const std::string& path);
 
-// Reads the path as --config.format and its companions say. A directory holds our own files,
-// whatever they say. Errors: those of runtime::read_config, and what the conversion refuses.
-// A program that runs the result passes the guards that it keeps.
+// Reads the path as --config.format and related flags say, but a directory always has files in our
+// own format. Returns the errors of runtime::read_config and of the conversion. A caller that runs
+// the result passes its stored guards.
 Result<runtime::ConfigSource> read_any_config(
     const SourceOptions& options, const std::string& path,
     const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);

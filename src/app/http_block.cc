@@ -14,7 +14,7 @@ namespace {
 
 struct BasicArguments {
   std::string username;
-  std::optional<Secret> password;  // It has no value if the empty password is a choice.
+  std::optional<Secret> password;  // nullopt means a deliberately empty password.
 
   static constexpr auto schema() {
     return fields(
@@ -26,7 +26,7 @@ struct BasicArguments {
 
 struct FilterArguments {
   std::optional<std::vector<GuardPath>> paths;
-  std::optional<bool> authenticate_matching_paths = true;  // It has no value if it is null.
+  std::optional<bool> authenticate_matching_paths = true;  // nullopt stands for null.
 
   static constexpr auto schema() {
     return fields(
@@ -42,7 +42,7 @@ struct FilterArguments {
     return all;
   }
   bool has_lost_paths() const { return paths && paths->empty(); }
-  // Either meaning of the list would open the server if the other was meant.
+  // Guessing whether the listed paths are protected or exempt could leave the server open.
   bool is_in_doubt() const { return has_lost_paths() || !authenticate_matching_paths.has_value(); }
 };
 
@@ -59,7 +59,7 @@ struct AuthArguments {
   }
 };
 
-// Texts that only few values may have, each refused at its own place.
+// Each TLS setting with fixed choices has its own type, so errors point at the bad value.
 struct TlsVersionText {
   net::TlsVersion version = net::TlsVersion::unspecified;
   bool operator==(const TlsVersionText&) const = default;
@@ -73,7 +73,7 @@ struct CurveText {
   bool operator==(const CurveText&) const = default;
 };
 struct ClientAuthText {
-  net::ClientAuth policy = net::ClientAuth::refuse_all;  // Null leaves it so.
+  net::ClientAuth policy = net::ClientAuth::refuse_all;  // A null value refuses all clients.
   bool operator==(const ClientAuthText&) const = default;
 };
 
@@ -105,7 +105,7 @@ std::string name_in(const Table& table, T wanted) {
   return {};
 }
 
-// Options in which only what is to be checked can be wrong.
+// Returns placeholder TLS options, in which a single setting can be checked.
 net::TlsServerOptions probe() { return {.cert_pem = "x", .key_pem = "x"}; }
 
 }  // namespace
@@ -228,7 +228,7 @@ struct TlsArguments {
                                                                : net::ClientAuth::no_client_cert,
                                .min_version = min_version.version,
                                .max_version = max_version.version};
-    // An authority that is written but empty must not become all those of the system.
+    // A client CA that is set but empty must not fall back to the system's CAs.
     if (o.client_auth == net::ClientAuth::require_and_verify_client_cert &&
         (client_ca_pem || client_ca_file) && o.client_ca_pem.empty() && o.client_ca_file.empty())
       o.client_auth = net::ClientAuth::refuse_all;
@@ -258,8 +258,8 @@ void clear_newlines(AuthArguments& auth) {
     std::ranges::for_each(*auth.filter->paths, clear, &GuardPath::text);
 }
 
-// A file leaves a newline at the end of a path, and a variable that isn't set two slashes in a row.
-// With either, the path would guard nothing.
+// A path from a file may end in a newline, and an unset variable may leave two slashes in a row. In
+// both cases, the path would protect nothing.
 void clean_guarded_path(std::string& path) {
   path = std::string(trim(path));
   const auto repeated =
@@ -313,7 +313,7 @@ class HttpBlock final : public runtime::ConfiguredService {
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
-    // Unlike other guards, a filter opens nothing by being removed.
+    // Removing a filter exposes no path, so it is left out of the check for empty guards.
     if (arguments.auth && arguments.auth->filter) {
       warn_of_moved_paths(*arguments.auth->filter);
       warn_of_empty_paths(*std::exchange(arguments.auth->filter, std::nullopt));
@@ -342,7 +342,7 @@ class HttpBlock final : public runtime::ConfiguredService {
   }
 
  private:
-  // The server keeps its former TLS settings, but must let in nobody whom the block would refuse.
+  // The server keeps its old TLS settings, but must refuse clients that the new block refuses.
   void shut_without_tls(const HttpArguments& wanted) {
     const HttpArguments only_tls{.tls = wanted.tls};
     const net::ClientAuth policy =
@@ -358,7 +358,7 @@ class HttpBlock final : public runtime::ConfiguredService {
     }
   }
 
-  // An empty authority only matters if client_auth_type asks for one and the other isn't set.
+  // An empty client CA only matters if client_auth_type needs a CA and no other is set.
   void warn_of_empty_guards(HttpArguments arguments) const {
     if (arguments.tls && arguments.tls->options().client_auth != net::ClientAuth::refuse_all)
       arguments.tls.reset();

@@ -23,7 +23,7 @@ void add_controller_metrics(const runtime::Controller& controller, const Referen
 void add_series_metrics(const SeriesStore& series, const Logger& logger, MetricRegistry& registry) {
   registry.function("alloy_labelstore_global_ids_count", "How many different series are known.",
                     MetricType::gauge, [&series] { return static_cast<double>(series.size()); });
-  // An ordinary page has only the original's families, so these appear with their first count.
+  // These metrics only appear once they are above 0, since Grafana Alloy doesn't have them.
   registry.collector([limits = ReachedLimits::watch(logger)](MetricFamilies& families) {
     const auto add = [&](ReachedLimits::Kind kind, const char* name, const char* help) {
       if (const auto count = static_cast<double>(limits->count(kind)); count > 0)

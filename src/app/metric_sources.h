@@ -8,7 +8,7 @@
 
 namespace alloy::app {
 
-// `references` is null if there are none to show instead of their values.
+// `references` is null if no values have to be masked by their references.
 void add_controller_metrics(const runtime::Controller& controller, const ReferenceMask* references,
                             ProgramMetrics& metrics);
 

@@ -7,7 +7,7 @@
 
 namespace alloy::app {
 
-// A sender needs several times the size of its piece, and each scraper of a page holds a point.
+// A sender needs several times its request's size, and each scrape of a page holds a data point.
 inline otelcol::OutputLimits output_limits_within(size_t memory_bytes) {
   using otelcol::OutputLimits;
   return {

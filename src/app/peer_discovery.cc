@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 5> absent_providers = {"mdns", "packet", 
 constexpr std::string_view port_annotation = "consul.hashicorp.com/auto-join-port";
 constexpr Duration request_timeout = 10s;
 
-// One key or value at the start of the text, which it is cut off.
+// Removes one key or value from the start of the text and returns it.
 Result<std::string> take_word(std::string_view& text) {
   std::string word;
   if (!text.starts_with('"')) {
@@ -141,7 +141,7 @@ struct Discovery {
   }
 };
 
-// The port that an annotation names: of a container's port by that name, or itself a number.
+// Resolves an annotation's port, which is the name of a container's port or a number.
 std::optional<int64_t> pod_port(const JsonNode& pod, std::string_view name, bool host_network) {
   for (const JsonNode container : pod["spec"]["containers"].elements()) {
     for (const JsonNode port : container["ports"].elements()) {

@@ -10,7 +10,7 @@ namespace alloy::app {
 // GOTRACEBACK=crash asks for one. Fits the budgets of requests to the memory limit, 0 for none.
 void set_up_process(uint64_t memory_limit);
 
-// Returns at least 1.
+// Returns the number of cores, which is at least 1.
 unsigned core_count();
 
 }  // namespace alloy::app

@@ -17,8 +17,8 @@
 namespace alloy::app {
 namespace {
 
-// These have only ids, numbers and words of the program, which may equal a value by chance. A
-// reference there would break queries, and give the value away. Any other label is masked.
+// All labels are masked but these, which only hold the program's own ids, numbers and words. If one
+// equals a hidden value by chance, masking it would break queries and reveal the value.
 constexpr std::string_view labels_of_program[] = {"code",
                                                   "component_id",
                                                   "component_path",
@@ -57,8 +57,8 @@ constexpr std::string_view labels_of_program[] = {"code",
 constexpr std::string_view labels_of_single_settings[] = {"host", "scrape_job", "server_address",
                                                           "tenant", "url_path"};
 
-// One reference may stand for several values, such as all topics or all backends, so a digest keeps
-// their series apart. A single setting needs none, and may have a key that a digest helps to guess.
+// One reference may stand for several label values, such as topics, so a digest keeps their series
+// apart. A single setting gets no digest, which could help to guess a secret key in it.
 std::string masked_label(const ReferenceMask& mask, const MetricLabel& label) {
   const auto& [name, value] = label;
   if (contains(labels_of_program, name)) return value;
@@ -88,8 +88,8 @@ std::string html_safe(std::string_view json) {
   return safe;
 }
 
-// A value may hold characters that end a path or a parameter. The rest of it is then escaped by
-// other rules, or stays visible behind the mark of a hidden parameter.
+// In a URL, a character of the value may end the path or a parameter. The rest of the value is then
+// escaped by other rules, or stays visible after a masked parameter.
 void add_forms_within_url(const std::string& value, std::vector<std::string>& forms) {
   if (value.find_first_of("#?&'\"<> ") == std::string::npos) return;
   for (const std::string before : {"http://h/", "http://h/?k="}) {
@@ -121,7 +121,7 @@ std::vector<std::string> forms_of(const std::string& value) {
   if (const auto duration = parse_duration(value);
       duration && !convert::otelcol::is_common_word(value))
     forms.push_back(format_duration(*duration));
-  // The error for a pattern quotes it from the bracket on that isn't closed.
+  // The error for a bad pattern quotes the pattern from its unclosed bracket on.
   const size_t bracket = value.find('[', value.rfind(']') + 1);
   if (bracket != std::string::npos &&
       value.size() - bracket >= convert::otelcol::distinct_bytes_min)
@@ -162,8 +162,8 @@ bool is_hidden_key(std::string_view key, const convert::otelcol::ReferenceIndex&
   return !convert::otelcol::may_name_setting(key) && references.has(key);
 }
 
-// Appends text from outside of strings. A key may consist of digits, so the number of a setting
-// becomes a string with its reference. In JSON, all numbers other than these are ours.
+// Appends text that is outside of string literals. A secret may consist of digits, so a setting's
+// number is replaced by its quoted reference. Other numbers in JSON are the program's own.
 void append_unquoted(std::string& out, std::string_view text,
                      const convert::otelcol::ReferenceIndex& references) {
   while (!text.empty()) {
@@ -186,11 +186,11 @@ void append_unquoted(std::string& out, std::string_view text,
 
 struct FieldOfLine {
   std::string_view key;
-  size_t begin = 0;  // The value, without its quotation marks, is between these two.
+  size_t begin = 0;  // `begin` and `end` delimit the value, without its quotation marks.
   size_t end = 0;
 };
 
-// Returns nothing if the text doesn't go on with a field, or with the end of one and the next.
+// Parses the next field of a log line, after any end of the previous one, or returns nothing.
 std::optional<FieldOfLine> next_field(std::string_view text, LogFormat format) {
   const bool is_json = format == LogFormat::json;
   const size_t key = text.find_first_not_of(is_json ? "\"{," : "\" ");
@@ -202,7 +202,7 @@ std::optional<FieldOfLine> next_field(std::string_view text, LogFormat format) {
   const size_t begin = key_end + separator.size();
   if (text.substr(begin).starts_with('"')) return {{name, begin + 1, end_of_string(text, begin)}};
   const size_t end = std::min(text.find_first_of(is_json ? ",}" : " \n", begin), text.size());
-  // A number of JSON can't become a text.
+  // An unquoted JSON value isn't masked, since a number can't be replaced by text.
   return {{name, is_json ? end : begin, end}};
 }
 
@@ -214,8 +214,8 @@ void ReferenceMask::add(std::span<const convert::otelcol::Replacement> replaceme
     if (each.value.empty()) continue;
     // Both the language and JSON can read the escapes of JSON.
     const std::string reference = json_spelling(each.reference);
-    // A namespace becomes the beginning of the names of series. Elsewhere, such a word may be an
-    // id.
+    // A namespace is only masked as the prefix of a metric name, since elsewhere the same word may
+    // be an id.
     if (std::string word = as_name_of_metric(each.value); !word.empty())
       references_.add(R"(__name__=\")" + word + "_", R"(__name__=\")" + reference + "_");
     for (const std::string& form : forms_of(each.value)) {
@@ -259,7 +259,7 @@ std::string ReferenceMask::apply(std::string_view text) const {
     const std::string_view content = text.substr(begin + 1, end - begin - 1);
     const std::string_view closing = text.substr(end, 1);
     text.remove_prefix(end + closing.size());
-    // The keys of JSON are ours, and so are its common words other than the values of arguments.
+    // JSON keys aren't masked, and neither are common words, except as the values of arguments.
     const bool is_own_member = out.ends_with(R"(":")") && !out.ends_with(R"("value":")");
     if (text.starts_with(':') && !is_hidden_key(content, references_))
       out += content;

@@ -21,20 +21,20 @@ class ReferenceMask {
   // Earlier values stay hidden, because a reload may fail and leave them in force.
   void add(std::span<const convert::otelcol::Replacement> replacements);
 
-  // Changes only the strings and the numbers of settings in a configuration, a plan or JSON.
+  // Masks only the strings and the numeric settings in a configuration, a plan or JSON.
   std::string apply(std::string_view text) const;
-  // Changes a text of any form, but leaves its common words, such as "info" and "0".
+  // Masks values in any kind of text, except for common words such as "info" and "0".
   std::string apply_within(std::string_view text) const;
-  // Changes only the values in a line of the log, so that programs can still read it.
+  // Masks only the field values of a log line, so that programs can still parse it.
   std::string apply_to_log(std::string_view line) const;
 
  private:
   mutable Mutex mutex_;
-  // It has the values in each spelling that they can have between quotation marks.
+  // The index has each value in all spellings that it can have in a quoted string.
   convert::otelcol::ReferenceIndex references_ GUARDED_BY(mutex_);
 };
 
-// Without a mask, these change nothing, and the functions are empty.
+// With a null mask, masked() changes nothing and the returned functions are empty.
 std::string masked(const ReferenceMask* mask, std::string text);
 std::vector<syntax::SourcePointer> masked(const ReferenceMask* mask,
                                           std::vector<syntax::SourcePointer> sources);

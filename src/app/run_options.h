@@ -31,7 +31,7 @@ struct SourceOptions {
   std::string extra_args;
   Stability stability = Stability::generally_available;
   bool community_components = false;
-  // Takes the place of the path and the format if it is set. It passes on what it warns of.
+  // If set, this reads the configuration in place of the path and format, and reports to `warn`.
   std::function<Result<runtime::ConfigSource>(const std::function<void(const std::string&)>& warn)>
       read = {};
   // Rewrites the errors of a load for a user who has never seen the text that `read` returned.
@@ -65,12 +65,12 @@ struct ClusterOptions {
   int64_t node_weight = 100;
   std::string node_zone;
   std::string zone_label = "__zone__";
-  bool use_discovery_v1 = false;  // Without effect.
+  bool use_discovery_v1 = false;  // This flag is accepted but has no effect.
 };
 
 struct RunOptions {
   std::string listen_address = "127.0.0.1:12345";
-  bool listens = true;  // Otherwise, only the program itself can reach its HTTP server.
+  bool listens = true;  // If false, only the program itself can reach its HTTP server.
   std::string memory_address = "alloy.internal:12345";
   std::string ui_path_prefix = "/";
   bool enable_pprof = true;
@@ -88,18 +88,18 @@ struct RunOptions {
   bool always_counts_cost = false;
   // `alloy otel` brings a service of its own.
   std::function<void(Services&)> add_services = [](Services&) {};
-  // It gets the lines of the log instead of standard error, if it is set.
+  // If set, this function gets the log lines instead of standard error.
   std::function<void(std::string_view line)> write_log = {};
-  bool empties_queues = false;  // Nobody has chosen the storage, so a stop delivers what it can.
+  bool empties_queues = false;  // A stop drains the queues, as the user chose no storage path.
   Duration shutdown_deadline = 10min;
-  bool direct_fanout = false;  // There is no label store to go around.
+  bool direct_fanout = false;  // This flag has no effect: there is no label store to bypass.
   std::string windows_priority = "normal";
-  bool metric_validation_scheme = false;  // Without effect.
+  bool metric_validation_scheme = false;  // This flag is accepted but has no effect.
 };
 
 // Flags bound to the options, which must stay where they are.
 FlagSet source_flags(SourceOptions& options);
-// Only those of them that say which features may be used.
+// Returns only the flags that say which features may be used.
 FlagSet feature_flags(SourceOptions& options);
 FlagSet run_flags(RunOptions& options);
 

@@ -13,7 +13,7 @@ StopWatchdog::~StopWatchdog() {
 void StopWatchdog::start(Duration deadline) {
   if (thread_.joinable()) return;
   auto started = start_thread([this, deadline] {
-    // If one request takes all this time, a CrashNote has blamed it by then.
+    // If a single request runs this long, a CrashNote has already recorded it as the cause.
     constexpr Duration run_max = 12s;
     RunawayThreads threads;
     const SteadyTime began = real_clock().steady();

@@ -16,7 +16,7 @@ class StopWatchdog {
   StopWatchdog(const StopWatchdog&) = delete;
   StopWatchdog& operator=(const StopWatchdog&) = delete;
 
-  // `deadline` is that of the components, or zero for none. Further calls have no effect.
+  // `deadline` is the components' time limit for stopping, or zero. Only the first call counts.
   void start(Duration deadline);
 
  private:

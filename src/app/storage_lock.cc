@@ -25,7 +25,7 @@ constexpr Duration interval = 100ms;
 constexpr Duration watch_interval = 5s;
 
 Error in_use(const std::string& folder) {
-  // The holder has written its process id into the file, as it sees it itself.
+  // The lock file contains the holder's process id, as the holder itself sees it.
   constexpr size_t id_max = 20;
   const auto id = read_file(std::filesystem::path(folder) / lock_name, id_max);
   return Error(
@@ -42,7 +42,7 @@ StorageLock::~StorageLock() {
 
 Result<StorageLock> StorageLock::take(const std::string& folder) {
   const std::string path = std::filesystem::path(folder) / lock_name;
-  std::error_code ignored;  // The next step says why there is no folder.
+  std::error_code ignored;  // If the folder can't be created, open() reports the reason.
   std::filesystem::create_directories(folder, ignored);
   StorageLock lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock.is_held()) return std::unexpected(Error::from_errno("open " + path));
@@ -50,7 +50,7 @@ Result<StorageLock> StorageLock::take(const std::string& folder) {
     if (errno == EWOULDBLOCK) return StorageLock();
     return std::unexpected(Error::from_errno("lock " + path));
   }
-  // Only to tell others who has it: the lock holds without.
+  // The process id only tells others who holds the lock, so a failed write is harmless.
   const std::string id = fmt::format("{}\n", ::getpid());
   [[maybe_unused]] const bool is_told =
       ::ftruncate(lock.file_, 0) == 0 && ::pwrite(lock.file_, id.data(), id.size(), 0) > 0;
@@ -95,7 +95,7 @@ Task<Result<StorageLock>> take_storage(std::string folder, Clock& clock,
 
 namespace {
 
-// The lock from now on.
+// Takes the lock anew if its folder was lost, and returns the lock to hold from now on.
 StorageLock restore_storage(StorageLock lock, const std::string& folder, const Logger& logger,
                             const std::function<void()>& restore) {
   if (!lock.is_lost(folder)) return lock;

@@ -14,7 +14,7 @@
 
 namespace alloy::app {
 
-// Held as long as it lives; the system lets go of it when the process ends, however it does.
+// The lock is held while this object lives. The system releases it however the process ends.
 class StorageLock {
  public:
   StorageLock() = default;
@@ -27,7 +27,7 @@ class StorageLock {
 
   // Makes the folder if need be. If another process has the lock, it is not held.
   static Result<StorageLock> take(const std::string& folder);
-  // Looks without taking the lock, so that two who look at once don't see each other.
+  // Checks without taking the lock, so that two concurrent checks don't see each other.
   static bool is_taken(const std::string& folder);
   bool is_held() const { return file_ >= 0; }
   // Tells whether somebody has removed or replaced the folder. The lock then protects nothing.
@@ -38,9 +38,9 @@ class StorageLock {
   int file_ = -1;
 };
 
-// The same, but waits a while for a process that is about to end, as in a rolling update: `tell`
-// hears of it. Where the folder can't be locked, as on some network file systems, it goes on
-// without.
+// Takes the lock, but waits a while for a process that is about to end, as in a rolling update, and
+// reports that to `tell`. If the folder can't be locked, as on some network file systems, the
+// program goes on without a lock.
 Task<Result<StorageLock>> take_storage(std::string folder, Clock& clock,
                                        std::function<void(std::string_view, const Error&)> tell,
                                        StopToken stop);
@@ -50,7 +50,7 @@ Task<Result<StorageLock>> take_storage(std::string folder, Clock& clock,
 Task<> watch_storage(StorageLock lock, std::string folder, Executor& executor, Clock& clock,
                      Logger logger, std::function<void()> restore, StopToken stop);
 
-// The same for the program: its installation keeps its id.
+// Works like watch_storage(), and restores the installation's id.
 Task<> keep_storage(StorageLock lock, std::string folder, std::string uid, Executor& executor,
                     Logger logger, StopToken stop);
 

@@ -32,9 +32,9 @@ bool is_about_files(std::string_view message) {
 
 // Names the source of an expression's value. They are ordered from the most certain to the least.
 enum class Dependence : unsigned char {
-  text,     // It is the same in a trial as in the running program.
-  modules,  // It comes from arguments or exports of modules, or from the item of a foreach.
-  outside,  // It comes from the machine, or from an export that is empty in a trial.
+  text,     // The value is the same in a trial as in the running program.
+  modules,  // The value comes from a module's arguments or exports, or from a foreach item.
+  outside,  // The value comes from the machine, or from an export that is empty in a trial.
 };
 
 // Lists of targets and rules are empty in a trial. That doesn't change whether a component can be
@@ -91,7 +91,7 @@ class TrialJudge {
   struct Text {
     syntax::FilePointer file;
     std::optional<syntax::Range> import;  // The import.string in a file that leads to this text.
-    // Names the innermost block from each offset on, by its index.
+    // Maps each offset to the index of the innermost block from there on.
     std::map<uint32_t, std::optional<size_t>> innermost = {{0, std::nullopt}};
 
     std::optional<size_t> block_at(uint32_t offset) const {
@@ -107,7 +107,7 @@ class TrialJudge {
   struct Block {
     const syntax::BlockStatement* statement = nullptr;
     size_t text = 0;
-    std::vector<Reference> references;  // Those of the blocks in its module aren't among them.
+    std::vector<Reference> references;  // References in nested module blocks are left out.
   };
 
   void add_text(const syntax::SourcePointer& source, const std::optional<syntax::Range>& import) {
@@ -199,7 +199,7 @@ class TrialJudge {
     return most;
   }
 
-  // Returns the innermost block around the place, unless several texts of that name have one there.
+  // Returns the innermost block at the position, or null if several same-named texts have one.
   const Block* block_at(const syntax::Range& place) const {
     const auto named = texts_by_name_.find(place.file);
     if (named == texts_by_name_.end()) return nullptr;
@@ -239,7 +239,7 @@ class TrialJudge {
   std::vector<Block> blocks_;
   // The configuration defines these names: declares, imports and the variables of foreach.
   std::set<std::string, std::less<>> own_names_;
-  std::set<std::string, std::less<>> settings_ = {"logging", "tracing"};  // Blocks of the program.
+  std::set<std::string, std::less<>> settings_ = {"logging", "tracing"};  // Program-wide blocks.
   bool are_modules_known_ = true;  // Nothing from outside goes into or comes out of any module.
   bool has_outside_import_ = false;
 };

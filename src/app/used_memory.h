@@ -14,14 +14,14 @@ class UsedMemory {
  public:
   explicit UsedMemory(uint64_t limit_bytes) : limit_bytes_(limit_bytes) {}
 
-  // Series that were given up leave room for others, which only the store can tell from what is
-  // used. `series_bytes` includes what the store has returned to the system.
+  // Returns the used memory, less the room that removed series have left for new ones, which only
+  // the series store knows. `series_bytes` includes what the store has returned to the system.
   uint64_t measure(uint64_t series_bytes) {
     const uint64_t resident = resident_bytes();
     const uint64_t peak = std::max(series_bytes_peak_.load(), series_bytes);
     series_bytes_peak_ = peak;
     const uint64_t reusable = std::min(peak - series_bytes, resident);
-    // Memory that something else has used meanwhile must not exceed the limit because of it.
+    // Other code may have used that room meanwhile, so it doesn't count once the limit is exceeded.
     const bool is_beyond = resident > limit_bytes_ + limit_bytes_ / 20;
     MemoryClaim::set_reusable_bytes(is_beyond ? 0 : reusable);
     return is_beyond ? resident : resident - reusable;

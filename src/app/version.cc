@@ -4,7 +4,7 @@
 
 #include "revision.inc"  // ALLOY_REVISION and ALLOY_BRANCH, from cmake/Revision.cmake.
 
-// The build may define it.
+// The build may override this version.
 #ifndef ALLOY_VERSION
 #define ALLOY_VERSION "v1.18.0-devel"
 #endif

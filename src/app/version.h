@@ -14,7 +14,7 @@ struct Version {
   std::string_view build_user;
   std::string_view build_date;
   std::string_view compiler;
-  std::string_view platform;  // "linux/amd64"
+  std::string_view platform;  // For example "linux/amd64".
   std::string_view tags;
 };
 

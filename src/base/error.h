@@ -15,7 +15,7 @@ enum class ErrorKind : unsigned char {
   failed,     // Nothing more is known; trying again may help.
   invalid,    // The input is wrong; trying again can't help.
   not_found,  // The thing asked for does not exist.
-  timeout,    // It took too long; trying again may help.
+  timeout,    // The operation took too long; trying again may help.
   stopped,    // The caller asked to stop.
   full,       // A limit is reached: disk, queue, size.
 };

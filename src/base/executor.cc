@@ -161,7 +161,7 @@ struct Executor::State {
   Mutex mutex;  // Also guards the starting and growing of both pools.
   Pool pool;
   Pool blocking;
-  bool is_ending GUARDED_BY(mutex) = false;  // The destructor reads the lists of threads.
+  bool is_ending GUARDED_BY(mutex) = false;  // The destructor is reading the thread lists.
   bool is_watched GUARDED_BY(mutex) = false;
   bool was_used GUARDED_BY(mutex) = false;  // The blocking pool was used since the last check.
   // The probe is an empty call. While it waits in the queue, all blocking threads are busy.

@@ -74,7 +74,8 @@ template <class F, class T = std::invoke_result_t<F>>
 Task<T> run_on_own_thread(F call) {
   Event done;
   std::optional<T> result;
-  auto thread = start_thread([&] {  // It is joined before `done` and `result` are destroyed.
+  // The thread is joined before `done` and `result` are destroyed.
+  auto thread = start_thread([&] {
     result.emplace(call());
     done.notify();
   });

@@ -17,7 +17,7 @@ inline constexpr size_t file_bytes_max = size_t{256} << 20;
 // Returns the whole content, or refuses a file above `bytes_max`. It blocks, so use run_blocking()
 // except in main and tests. Errors read like "open x: no such file or directory" (not_found).
 Result<std::string> read_file(const std::string& path, size_t bytes_max);
-// The same up to `file_bytes_max`, or less under a small memory limit.
+// Reads a file of up to `file_bytes_max`, or less under a small memory limit.
 Result<std::string> read_file(const std::string& path);
 
 // Calls `on_change` with the name of each entry of a directory that is created, changed, renamed or

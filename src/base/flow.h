@@ -17,7 +17,8 @@ struct FlowMeaning {
     lost,      // The data was dropped although it was needed.
     left_out,  // The data was dropped because the configuration says so.
     refused,   // The data was rejected; the sender was told and still has it.
-    // Rules count all that they examine and what they keep. The difference was left out.
+    // Filter rules count the items that they examine and those that they keep. The rest was left
+    // out.
     examined,
     kept,
     kept_and_out,
@@ -25,7 +26,7 @@ struct FlowMeaning {
     inputs,
   };
 
-  // The constructor keeps a list of labels in braces from being taken for a meaning.
+  // The constructor keeps a braced list of labels from converting to a FlowMeaning.
   constexpr FlowMeaning() = default;
   constexpr explicit FlowMeaning(Signal of, Part counts, std::string_view why = {})
       : signal(of), part(counts), reason(why) {}

@@ -118,7 +118,7 @@ void ExpositionSink::add(const MetricView& metric) {
 std::vector<std::string> ExpositionSink::take() {
   std::vector<std::string> all;
   for (auto& [name, family] : families_) {
-    // An empty help is written too, as by Prometheus' libraries.
+    // An empty HELP line is written too, as Prometheus' libraries do.
     exposition::append_head(all.emplace_back(),
                             {name, family.help, exposition::type_name(family.type)});
     for (std::string& piece : family.pieces) all.push_back(std::move(piece));

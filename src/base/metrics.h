@@ -15,7 +15,7 @@
 
 namespace alloy {
 
-// Name and value; sorted by name wherever a set of them identifies a series.
+// A label's name and value. The labels that identify a series are sorted by name.
 using MetricLabel = std::pair<std::string, std::string>;
 using MetricLabels = std::vector<MetricLabel>;
 
@@ -160,8 +160,8 @@ class MetricRegistry {
                 std::function<double()> read, MetricLabels labels = {});
   // Registers a callback that adds whole families. The constant labels are added to its samples.
   void collector(std::function<void(MetricFamilies&)> collect);
-  // Use this one if senders decide how many series there are: it keeps no copy of them. The
-  // callback adds constant_labels() itself.
+  // Registers a callback that writes samples without copying them, for when senders decide how many
+  // series there are. The callback adds constant_labels() itself.
   void writer(std::function<void(MetricSink&)> write);
   // Forgets the series of this name with these labels. Its references become invalid.
   void remove(std::string_view name, const MetricLabels& labels);
@@ -186,7 +186,7 @@ class MetricRegistry {
 
   MetricLabels constant_labels_;
   mutable Mutex mutex_;
-  SeriesList series_ GUARDED_BY(mutex_);  // Sorted by name and labels.
+  SeriesList series_ GUARDED_BY(mutex_);  // The series are sorted by name and labels.
   std::vector<std::function<void(MetricSink&)>> writers_ GUARDED_BY(mutex_);
 };
 

@@ -102,7 +102,7 @@ class ConditionVariable {
 // Admits many readers or one writer. Under a ReadLock, guarded members can only be read.
 class THREAD_ANNOTATION(capability("mutex")) SharedMutex {
  public:
-  // Tells whether nobody holds it at this moment. The caller must not hold it.
+  // Tells whether nobody holds the mutex at this moment. The caller must not hold it.
   bool is_free() { return std::unique_lock(mutex_, std::try_to_lock).owns_lock(); }
 
  private:

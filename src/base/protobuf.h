@@ -182,7 +182,7 @@ inline void append_bytes_field(std::string& out, uint32_t field, std::string_vie
 class ProtobufWriter {
  public:
   void number(uint32_t field, uint64_t value) {
-    if (value == 0) return;  // The default is left out.
+    if (value == 0) return;  // Protobuf omits the default value 0.
     protobuf::append_varint_field(out_, field, value);
   }
   void real(uint32_t field, double value) { protobuf::append_double_field(out_, field, value); }

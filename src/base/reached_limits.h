@@ -1,4 +1,4 @@
-// Counts and logs the limits that change data in code which has no log of its own.
+// Counts and logs cases where a limit has changed data, for code that has no logger.
 #pragma once
 
 #include <array>

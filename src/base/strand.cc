@@ -10,7 +10,7 @@ namespace {
 // This Asio service does nothing. Its presence marks a context that has a single thread.
 class SingleThread final : public asio::execution_context::service {
  public:
-  using key_type = SingleThread;  // Asio finds it by its type.
+  using key_type = SingleThread;  // Asio looks services up by this type.
 
   explicit SingleThread(asio::execution_context& context) : service(context) {}
 
@@ -21,15 +21,15 @@ class SingleThread final : public asio::execution_context::service {
 }  // namespace
 
 bool has_single_thread(const AnyExecutor& executor) {
-  // The answer for a strand is always false, since its context would answer for all its threads.
+  // A strand always gives false, since the mark on its context is about the whole context.
   const auto* plain = executor.target<asio::io_context::executor_type>();
   return plain != nullptr && asio::has_service<SingleThread>(plain->context());
 }
 
 AnyExecutor strand_on(const AnyExecutor& executor) {
   if (has_single_thread(executor)) return executor;
-  // A strand on the plain executor fits into an AnyExecutor. One on an AnyExecutor lies on the
-  // heap, and Asio makes several copies of it for each step of a coroutine.
+  // A strand on the plain executor fits into an AnyExecutor without allocation. A strand on an
+  // AnyExecutor goes on the heap, and Asio copies it several times per step of a coroutine.
   if (const auto* plain = executor.target<asio::io_context::executor_type>())
     return asio::make_strand(*plain);
   return asio::make_strand(executor);

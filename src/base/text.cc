@@ -32,7 +32,7 @@ std::pair<size_t, char32_t> decode(std::string_view text) {
   return {length, point};
 }
 
-// Returns how many bytes at the front of the text stand between quotes as they are.
+// Returns how many bytes at the front of the text need no escaping between quotes.
 size_t count_unescaped(std::string_view text) {
   const auto is_plain = [](char c) -> bool {
     return (c >= ' ') & (c <= '~') & (c != '"') & (c != '\\');

@@ -1,4 +1,4 @@
-// Addresses as text and back.
+// Formats and parses the addresses of nodes.
 #include <arpa/inet.h>
 #include <charconv>
 

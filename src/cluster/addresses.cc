@@ -25,10 +25,10 @@ bool is_loopback(std::string_view ip) {
   return ip.substr(0, 15) == std::string(15, '\0') && ip[15] == 1;
 }
 
-// Lower is better.
+// Ranks an IP address for advertising to other nodes; a lower rank is better.
 int rank(std::string_view ip) { return (is_link_local(ip) ? 2 : 0) + (ip.size() == 4 ? 0 : 1); }
 
-// What has no valid port is taken for a host as a whole.
+// A text without a valid port is taken as a host name with the default port.
 net::HostPort split_port(std::string_view text, uint16_t default_port) {
   return net::split_host_port(text, default_port)
       .value_or(net::HostPort{std::string(text), default_port});
@@ -39,7 +39,7 @@ void add_ip(std::string_view ip, uint16_t port, std::vector<Address>& out) {
   if (address && std::find(out.begin(), out.end(), *address) == out.end()) out.push_back(*address);
 }
 
-// The targets of a service; the port that the DNS names is not the one that counts.
+// Resolves the hosts of a name's SRV records. The ports in the records are ignored.
 Task<Result<std::vector<std::string>>> lookup_service(AnyExecutor blocking, std::string name) {
   CO_TRY(const auto records, co_await net::search_srv(blocking, name));
   std::vector<std::string> ips;
@@ -61,7 +61,7 @@ Task<Result<std::vector<std::string>>> resolve(AnyExecutor blocking, std::string
   auto addresses = co_await net::lookup_host(blocking, host);
   if (addresses && !addresses->empty()) co_return addresses;
   auto service = co_await lookup_service(blocking, host);
-  // The first failure says more about a name that is neither.
+  // If both lookups fail, the host lookup's error is the more useful one.
   if (!service && !addresses) co_return addresses;
   co_return service;
 }

@@ -16,7 +16,7 @@ namespace alloy::cluster {
 // One address of a network interface.
 struct InterfaceAddress {
   std::string interface;
-  std::string ip;  // Network order.
+  std::string ip;  // The address bytes in network order.
 };
 Result<std::vector<InterfaceAddress>> interface_addresses();
 

@@ -10,17 +10,17 @@
 namespace alloy::cluster {
 namespace {
 
-// An overloaded node aims for the first level, and accepts the second one before anything leaves
-// its zone. Receivers are filled up to the same levels.
+// An overloaded node aims for goal_level, but accepts full_level before any work leaves its zone.
+// Receiving nodes are filled up to the same levels.
 constexpr double goal_level = 1.04;
 constexpr double full_level = 1.10;
-// The emptiest node is at most at level 1, so it has room for any piece up to this part of a share.
+// The emptiest node has at most its fair share, so a piece of up to this fraction always fits.
 constexpr double small_part = full_level - 1;
 // Smaller improvements, as parts of a share, aren't worth a move.
 constexpr double gain_min = 0.02;
-// A target that has shrunk below this part of a share returns to its group.
+// A target that has shrunk below this fraction of a node's share returns to its group.
 constexpr double pinned_part_min = 0.005;
-// Loads in a plan follow the reports only when they differ by more than these parts.
+// A plan's loads are only updated when the reports differ by more than these fractions.
 constexpr double member_tolerance = 0.05;
 constexpr double pin_tolerance = 0.2;
 
@@ -56,7 +56,7 @@ Balance::Balance(const Plan& plan, const Reports& reports) : plan_(plan), report
     const LoadReport& report = *reports.at(bin.name);
     bin.share = load * report.profile.weight / weight;
     for (const Piece& piece : report.pieces) add(bin, {&piece, &bin});
-    // What is in no piece, such as the targets of singletons, can't make room for a large one.
+    // Load outside of pieces, such as singletons' targets, can't move, so it counts as large.
     bin.large_load += std::max(static_cast<double>(report.load) - bin.load, 0.0);
     bin.load = static_cast<double>(report.load);
     zones_[""].push_back(&bin);
@@ -74,7 +74,7 @@ bool Balance::is_large(const Piece& piece) const {
   return amount(piece) > small_part * mean_share_;
 }
 
-// Large targets are pinned even where they are at home, so that a change of the ring leaves them.
+// Large targets are pinned even to their home node, so that a ring change doesn't move them.
 bool Balance::needs_pin(const Piece& piece, const Bin& bin) const {
   return piece.target.empty() ? !Placement::is_home(piece.id, bin.name)
                               : amount(piece) >= pinned_part_min * mean_share_;

@@ -13,14 +13,14 @@ inline constexpr double overload_level = 1.12;
 
 class Balance {
  public:
-  // The key is the name of a participant. Null stands for one without a usable report, which
-  // neither gives nor takes. The reports and the plan must outlive this object.
+  // The reports by participant name. A node without a usable report has null, and neither gives nor
+  // takes work. The reports and the plan must outlive this object.
   using Reports = std::map<std::string, const LoadReport*, std::less<>>;
   Balance(const Plan& plan, const Reports& reports);
 
   // The levels of the nodes that have reported.
   std::map<std::string, double> levels() const;
-  // Relieves these nodes, and brings pieces back to zones that have room again. Call it once.
+  // Moves work off these nodes, and back to zones that have room again. Call it once.
   void relieve(const std::set<std::string>& overloaded);
   // Returns the plan with the moves and the reported loads. It still has the old id.
   Plan plan() const;
@@ -60,10 +60,10 @@ class Balance {
   const Plan& plan_;
   const Reports& reports_;
   std::vector<Bin> bins_;
-  std::map<std::string, std::vector<Bin*>, std::less<>> zones_;  // The one without a name has all.
+  std::map<std::string, std::vector<Bin*>, std::less<>> zones_;  // The zone "" has all nodes.
   std::set<Bin*> to_relieve_;
   double mean_share_ = 0;
-  size_t pins_max_ = 0;  // Per node.
+  size_t pins_max_ = 0;  // The maximum number of pins per node.
 };
 
 }  // namespace alloy::cluster

@@ -18,7 +18,7 @@ namespace alloy::cluster {
 
 struct ConfigurationNotice {
   std::string node;
-  std::string hash;  // As alloy_config_hash shows it.
+  std::string hash;  // The configuration's hash, as the metric alloy_config_hash shows it.
 };
 
 std::string encode(const ConfigurationNotice& notice);
@@ -27,7 +27,7 @@ Result<ConfigurationNotice> decode_configuration_notice(std::string_view body);
 // Detects whether the configurations of the nodes differ for longer than a rollout takes.
 class ConfigurationComparison {
  public:
-  // Ours is this now.
+  // Sets the hash of this node's configuration.
   void set_own(std::string hash);
   const std::string& own() const { return own_; }
   // Tells whether to log a warning: there has been a difference for some time, and no recent
@@ -45,7 +45,7 @@ class ConfigurationComparison {
 class OtherConfigurations {
  public:
   void note(const ConfigurationNotice& notice, std::string_view own_hash, SteadyTime now);
-  // This node runs that configuration from now on.
+  // Notes that this node now runs the configuration with this hash.
   void adopt(std::string_view hash);
   std::set<std::string, std::less<>> nodes(SteadyTime now) const;
   size_t size() const { return told_.size(); }

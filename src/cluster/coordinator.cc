@@ -16,7 +16,7 @@ constexpr int report_lifetime = 3;
 constexpr Duration first_report_timeout = 10s;
 // Loads are balanced after this long even if some reports aren't usable.
 constexpr Duration round_timeout = 1min;
-// In a calm cluster, an overload must last this long, unless it is as high as the second value.
+// In a calm cluster, an overload must last this long to count, unless it reaches urgent_level.
 constexpr Duration overload_timeout = 1min;
 constexpr double urgent_level = 1.5;
 // The interval of plans that move nothing and only update the loads.
@@ -78,7 +78,7 @@ std::vector<Coordinator::Letter> Coordinator::tick() {
   return write_letters();
 }
 
-// Returns a plan if there are new nodes, or if the ring must take over or may end.
+// Returns a plan if there are new nodes, or if the cluster must switch to or from the plain ring.
 std::optional<Plan> Coordinator::plan_for_members() const {
   const Plan& current = *schedule_.current;
   std::string ring_node = roster_.ring_node;
@@ -183,8 +183,8 @@ void Coordinator::publish(Plan plan) {
   last_plan_ = clock_.steady();
 }
 
-// A node that misses a plan would go on as before, so the others wait for it a little. Shortly
-// before the moment, it is too late to tell them.
+// A node that misses a plan would keep the old one, so the plan is postponed a little. Shortly
+// before it takes effect, it is too late to tell the other nodes.
 void Coordinator::postpone_if_unconfirmed() {
   const Duration left = schedule_.next_from - clock_.wall();
   if (left > plan_lead / 2 || left < plan_lead / 4 || postponements_ == postponements_max) return;
@@ -216,7 +216,8 @@ std::vector<Coordinator::Letter> Coordinator::write_letters() {
   const SteadyTime now = clock_.steady();
   const Plan& plan = schedule_.latest();
   const Duration lifetime = report_lifetime * report_interval(contacts_.size());
-  std::map<uint64_t, std::shared_ptr<const std::string>> updates;  // By the plan that a node has.
+  // The key is a node's present plan.
+  std::map<uint64_t, std::shared_ptr<const std::string>> updates;
   std::vector<Letter> letters;
   size_t under_way = 0;
   for (const auto& [name, contact] : contacts_) under_way += contact.bytes_under_way;
@@ -225,7 +226,7 @@ std::vector<Coordinator::Letter> Coordinator::write_letters() {
     if (name == options_.name || contact.bytes_under_way > 0 || now < contact.quiet_until) continue;
     const bool is_told =
         contact.plan == plan.id && (!schedule_.next || contact.from == schedule_.next_from);
-    // A plan from before two clusters became one must not reach the nodes that it leaves out.
+    // After two clusters merge, an older plan must not be sent to nodes that it doesn't list.
     if (contact.report && !is_told && plan.members.contains(name)) {
       auto& body = updates[contact.plan];
       if (!body) body = std::make_shared<const std::string>(encode_update(contact.plan));

@@ -28,9 +28,9 @@ class Coordinator {
   Coordinator(Options options, const Clock& clock, PlanSchedule& schedule);
 
   struct Roster {
-    std::vector<std::string> peers;         // In any role, unless they are known to use the ring.
-    std::vector<std::string> participants;  // Sorted.
-    std::string ring_node = {};             // One of those that use the ring.
+    std::vector<std::string> peers;  // Nodes in any role, except those known to use the ring.
+    std::vector<std::string> participants;  // The names are sorted.
+    std::string ring_node = {};             // One of the nodes that use the plain ring.
   };
   void set_roster(Roster roster);
   void on_report(std::string_view node, LoadReport report);
@@ -38,22 +38,22 @@ class Coordinator {
   struct Letter {
     std::string to;
     std::shared_ptr<const std::string> body;
-    uint64_t plan = 0;  // Zero: it asks for a report.
+    uint64_t plan = 0;  // The plan's id, or 0 in a request for a report.
     WallTime from = {};
   };
   // Returns the messages to send. Call it a few times per second while a plan is pending.
   std::vector<Letter> tick();
-  // One of these must be called for each letter; until then, its node gets no other.
+  // Call one of these two for each message. Until then, its node is sent no further message.
   void on_delivered(const Letter& letter);
   void on_failed(const Letter& letter);
 
  private:
   struct Contact {
-    SteadyTime heard;  // The time of its last report, or of its appearance.
+    SteadyTime heard;  // The time of the node's last report, or of its appearance.
     std::optional<LoadReport> report = {};
-    uint64_t plan = 0;  // The latest plan that it has, and the moment that it was told for it.
+    uint64_t plan = 0;  // The node's latest plan, and the start time that it was told.
     WallTime from = {};
-    size_t bytes_under_way = 0;  // The size of the letter whose outcome is open.
+    size_t bytes_under_way = 0;  // The size of the message that is in flight.
     SteadyTime quiet_until = {};
     std::optional<SteadyTime> overloaded_since = {};
   };

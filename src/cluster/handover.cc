@@ -11,11 +11,11 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Further away than this no change is announced.
+// A change is announced at most this long in advance.
 constexpr Duration lead_max = 10s;
 // Clocks that differ by less are taken for the same time.
 constexpr Duration clock_difference_max = 1s;
-// More nodes are never about to change at once; anybody can send announcements.
+// Pending announcements are limited, since anybody can send them. No real cluster has more.
 constexpr size_t pending_max = 1000;
 // The number of announcements to remember against replays.
 constexpr size_t latest_max = 2 * members_max;

@@ -26,40 +26,40 @@ inline constexpr Duration announcement_lead = 1s;
 
 struct Announcement {
   std::string node;
-  NodeRole role = NodeRole::viewer;  // Participant or terminating.
-  int64_t at_ms = 0;                 // From when it counts, in milliseconds since the epoch ...
-  int64_t in_ms = 0;                 // ... and how far away that was when it was sent.
+  NodeRole role = NodeRole::viewer;  // The new role: participant or terminating.
+  int64_t at_ms = 0;                 // When the role takes effect, in Unix milliseconds.
+  int64_t in_ms = 0;                 // The time from sending until `at_ms`.
 };
 
 std::string encode(const Announcement& announcement);
 Result<Announcement> decode_announcement(std::string_view body);
 
-// Returns the announced moment by this node's clock. Clocks that are nearly right mean the same
-// moment; with others, what counts is how far away it is.
+// Returns the announced moment on this node's clock. That is `at_ms` if the clocks nearly agree,
+// and otherwise `in_ms` from now.
 WallTime announced_moment(int64_t at_ms, int64_t in_ms, WallTime now);
 
 // The changes that have been announced but haven't taken effect.
 class Announcements {
  public:
-  // An announcement that makes no sense is ignored: false.
+  // Returns false, and ignores the announcement, if it makes no sense.
   bool add(const Announcement& announcement, WallTime now);
   // Tells whether the node has already sent this announcement or a later one. Somebody else is then
   // repeating it.
   bool is_replayed(const Announcement& announcement) const;
-  // The nodes that don't know announcements, as far as this one has asked them. A node that
-  // announces something has been replaced by one that does.
+  // Sets the nodes that have answered that they don't support announcements. A node that later
+  // announces something has been replaced by one that does support them.
   void set_unaware(std::set<std::string, std::less<>> nodes) { unaware_ = std::move(nodes); }
   const std::set<std::string, std::less<>>& unaware() const { return unaware_; }
-  // Leaves out what has been in force for a while, and what is about nodes that are gone.
+  // Forgets announcements that took effect a while ago, and those of nodes that are gone.
   void forget_past(std::span<const Peer> peers, WallTime now);
-  // Returns when forget_past() next gives up an announcement that no role has confirmed. A node
-  // that was paused reads those of processes that have long been replaced.
+  // Returns when forget_past() next drops an announcement that no role change has confirmed. A node
+  // that was paused may read announcements of processes that were replaced long ago.
   std::optional<WallTime> next_expiry() const;
 
   // Each entry says which nodes take part from a certain time on. The first one counts now.
   struct Step {
     WallTime from;
-    std::vector<std::string> participants;  // Sorted.
+    std::vector<std::string> participants;  // The names are sorted.
   };
   std::vector<Step> timeline(std::span<const Peer> peers, WallTime now) const;
 
@@ -72,7 +72,8 @@ class Announcements {
 
   std::map<std::string, Pending, std::less<>> pending_;
   std::set<std::string, std::less<>> unaware_;
-  std::map<std::string, int64_t, std::less<>> latest_;  // Each node's last moment, by its clock.
+  // Each node's last announced time, by its clock.
+  std::map<std::string, int64_t, std::less<>> latest_;
 };
 
 }  // namespace alloy::cluster

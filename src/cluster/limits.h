@@ -7,12 +7,12 @@
 
 namespace alloy::cluster {
 
-// Nodes that are known at a time, and the length of their names.
+// The limits for the number of known nodes and for the length of their names.
 inline constexpr size_t members_max = 4096;
 inline constexpr size_t name_bytes_max = 512;
 // The limit for the cluster's name, which the protocol defines.
 inline constexpr size_t label_bytes_max = 255;
-// Nodes whose role was heard of before themselves; more push out the oldest.
+// The limit for roles received from nodes that aren't members yet; more push out the oldest.
 inline constexpr size_t strangers_max = 1024;
 // Pings on behalf of others that are not answered yet.
 inline constexpr size_t relays_max = 1024;
@@ -23,7 +23,7 @@ inline constexpr size_t broadcasts_max = 2 * members_max;
 inline constexpr size_t plan_members_max = 2 * members_max;
 inline constexpr size_t plan_pins_max = 1 << 17;
 
-// A packet or a stream, on the wire as well as decompressed; and what one may list.
+// The limits for a packet's or stream's size, also decompressed, and for its number of entries.
 inline constexpr size_t message_bytes_max = 10 << 20;
 inline constexpr size_t packet_messages_max = 4096;
 inline constexpr size_t listed_nodes_max = 1 << 16;

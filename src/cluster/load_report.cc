@@ -7,11 +7,11 @@
 namespace alloy::cluster {
 namespace {
 
-// A target becomes a piece of its own if so many like it would fill a node.
+// A target is balanced individually if this many targets of its size would fill a node.
 constexpr Load large_targets_per_node = 25;
-// The number of such targets on a node whose load is far above the plan's.
+// The limit for large targets on a node whose load is far above the plan's.
 constexpr Load large_targets_max = 100;
-// A report is settled if at most one in so many targets waits for its first measurement.
+// A report is settled if at most one in this many targets still awaits its first measurement.
 constexpr size_t targets_per_pending = 100;
 constexpr size_t target_name_bytes_max = 120;
 

@@ -26,7 +26,7 @@ void Losses::follow(Names participants, const Names& others, SteadyTime now) {
       lost_[name] = {.time = now, .has_ended = refusals_.contains(name)};
   }
   participants_ = std::move(participants);
-  // A goodbye doesn't turn the side that has won into the smaller one.
+  // A node that leaves in an orderly way doesn't turn the larger side of a split into the smaller.
   if (is_cut_off_ ? has_newcomer : lost_.size() > lost_before) is_cut_off_ = is_outweighed();
 }
 

@@ -13,11 +13,11 @@ class Losses {
  public:
   using Names = std::set<std::string>;
 
-  // `others` are the nodes that are there without taking part, such as those that say goodbye.
+  // `others` are nodes that are present but don't take part, such as those that are leaving.
   void follow(Names participants, const Names& others, SteadyTime now);
   // A node whose address refuses connections has ended, and isn't behind a split.
   void note_refusal(const std::string& node, SteadyTime now) { refusals_[node] = now; }
-  // Of the sides of a split, all but one are cut off. That lasts until enough nodes have joined.
+  // Tells whether this node is on a losing side of a split. That lasts until enough nodes join.
   bool is_cut_off() const { return is_cut_off_; }
 
  private:

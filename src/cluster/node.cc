@@ -74,7 +74,7 @@ Result<std::string> Node::answer_exchange(std::string_view request) {
       const auto remote = decode_push_pull(content);
       if (!remote) return refuse(remote.error());
       count("get_local_state");
-      // The answer is what we knew before we heard theirs.
+      // The answer has this node's state from before the peer's state is merged.
       std::string answer = make_stream(own_state(remote->join), "");
       if (const auto merged = merge(*remote); !merged) {
         options_.rejections->count(reason_of(merged.error()));

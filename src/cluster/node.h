@@ -33,7 +33,7 @@ class Transport {
 struct NodeOptions {
   std::string name;
   Address address;    // The address at which others reach this node.
-  std::string label;  // The cluster's name; nodes of another one are not heard.
+  std::string label;  // The cluster's name; nodes with another name are ignored.
   uint64_t seed = 0;
   Logger logger;
   std::shared_ptr<Rejections> rejections = std::make_shared<Rejections>();
@@ -55,13 +55,13 @@ class Node final : private MembershipHost {
   // Reports events of the transport: a broken connection, or an address that refuses connections.
   void on_connection_lost(const Address& address);
   void on_refused(const Address& address);
-  // A stream that somebody opened to us, complete: gives the answer and merges what it said.
+  // Handles a peer's complete push/pull request: merges its state and returns the answer.
   Result<std::string> on_exchange(std::string_view request);
 
   // Exchanges states with each address in turn, announcing ourselves. Called back with how many
   // answered, or with all errors if none did.
   void join(std::vector<Address> addresses, std::function<void(Result<size_t>)> done);
-  // `told` is called once the others know (or there are none). Not again after an error.
+  // `told` is called once the other nodes know, or there are none, but not after an error.
   Result<> change_role(NodeRole to, std::function<void()> told);
   // Tells everybody our role at once, ahead of gossip.
   void tell_role();
@@ -69,7 +69,7 @@ class Node final : private MembershipHost {
   void leave(std::function<void()> told);
 
   const std::string& name() const { return options_.name; }
-  // Sorted by name; ourselves included.
+  // Returns the peers sorted by name, including this node.
   std::vector<Peer> peers() const { return roles_.peers(); }
   NodeRole role() const { return roles_.own_role(); }
   // The owners of keys now: all participants.
@@ -110,7 +110,7 @@ class Node final : private MembershipHost {
   bool has_merged_change_ = false;
   Membership membership_;
   Roles roles_;
-  mutable std::shared_ptr<const Ring> ring_;  // Made when first asked for after a change.
+  mutable std::shared_ptr<const Ring> ring_;  // The ring is built on first use after a change.
 };
 
 }  // namespace alloy::cluster

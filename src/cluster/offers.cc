@@ -27,7 +27,7 @@ std::vector<std::string> nodes_in_order(const Ring& ring, uint64_t key) {
   return ring.owners(key, ring.names().size()).value();
 }
 
-// Each entry is a key, and a description behind its size.
+// Each entry is a key followed by a length-prefixed description.
 std::string encode_components(const ComponentOffers& components) {
   std::string out;
   for (const auto& [key, description] : components) {

@@ -16,7 +16,7 @@ namespace alloy::cluster {
 // The sorted keys of the ids of components that must run on the same node. It isn't empty.
 using SingletonGroup = std::vector<uint64_t>;
 using SingletonGroups = std::set<SingletonGroup>;
-// The key is that of the component's id, and the value is how the component describes itself.
+// Maps the key of a component's id to the component's description of itself.
 using ComponentOffers = std::map<uint64_t, std::string>;
 
 struct OfferNotice {
@@ -26,7 +26,7 @@ struct OfferNotice {
   std::string node;
   uint64_t process = 0;  // A random number, which shows that a node has been restarted.
   SingletonGroups groups = {};
-  // Older releases don't list them. Nor does encode(), if the notice would be too long.
+  // Older releases send no components, and encode() omits them if the notice would be too long.
   std::optional<ComponentOffers> components = {};
 };
 
@@ -34,10 +34,10 @@ struct Offers {
   // Older releases run all their singletons on one node, whatever the others decide.
   enum class Claim : uint8_t { none, if_first_on_ring, if_first_with_singletons };
   struct Offer {
-    // Nodes with equal groups share them. It is null if the node has announced none.
+    // Nodes with equal groups share one object. It is null if the node has announced none.
     std::shared_ptr<const SingletonGroups> groups = nullptr;
     Claim claim = Claim::none;
-    // Nodes with equal components share them. It is null if they aren't known.
+    // Nodes with equal components share one object. It is null if they aren't known.
     std::shared_ptr<const ComponentOffers> components = nullptr;
 
     bool operator==(const Offer&) const = default;

@@ -22,7 +22,7 @@ class Placement {
                                                  std::vector<std::string> participants,
                                                  const Placement* earlier = nullptr);
 
-  // Never null.
+  // Returns the name of the node that owns the key, which is never null.
   const std::string* owner(uint64_t key, std::string_view zone) const {
     return locate(key, zone).owner;
   }
@@ -51,13 +51,13 @@ class Placement {
 
   std::shared_ptr<const Plan> plan_;
   std::vector<std::string> participants_;
-  std::map<std::string, Zone, std::less<>> zones_;  // The one without a name has all nodes.
+  std::map<std::string, Zone, std::less<>> zones_;  // The zone "" has all nodes.
   // The names belong to the plan.
   std::unordered_map<uint64_t, const std::string*> pins_;
   double load_per_weight_ = 0;
 };
 
-// Nodes that know the same participants get the same number.
+// Nodes that know the same participants get the same hash.
 uint64_t hash_of_participants(std::span<const std::string> names);
 
 }  // namespace alloy::cluster

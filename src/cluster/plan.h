@@ -36,7 +36,7 @@ struct NodeProfile {
 struct Piece {
   uint64_t id = 0;  // The key of the target, or the id of the group.
   Load load = 0;
-  std::string zone = {};    // Empty if it has none, or one without a node.
+  std::string zone = {};    // Empty if the piece has no zone, or its zone has no node.
   std::string target = {};  // The name of the target; empty for a group.
 
   bool operator==(const Piece&) const = default;
@@ -46,9 +46,9 @@ struct LoadReport {
   NodeProfile profile;
   uint64_t plan = 0;          // The id of the plan in force; zero: none.
   uint64_t latest_plan = 0;   // The id of the last plan that the node has received.
-  uint64_t participants = 0;  // A hash of the participants that it knows.
-  bool is_settled = false;    // Nearly all of its targets have been measured.
-  Load load = 0;              // This includes pieces for which the report has no room.
+  uint64_t participants = 0;  // A hash of the participants that the node knows.
+  bool is_settled = false;    // Nearly all of the node's targets have been measured.
+  Load load = 0;              // The total load, including pieces that didn't fit in the report.
   std::vector<Piece> pieces = {};
 
   bool operator==(const LoadReport&) const = default;
@@ -87,7 +87,7 @@ struct Plan {
     bool operator==(const Move&) const = default;
   };
 
-  uint64_t id = 0;  // Random; zero is the empty plan that nodes begin with.
+  uint64_t id = 0;  // A random id, or 0 for the empty plan that nodes begin with.
   // A node that doesn't share by load. While there is one, the plain ring decides.
   std::string ring_node = {};
   std::string zone_label = {};
@@ -96,8 +96,8 @@ struct Plan {
 
   // The rest is only shown to people.
   std::vector<LargeTarget> largest = {};
-  std::vector<Move> moves = {};                      // The largest ones since the previous plan.
-  std::array<Load, move_reasons.size()> moved = {};  // The sum of all of them, by reason.
+  std::vector<Move> moves = {};                      // The largest moves since the previous plan.
+  std::array<Load, move_reasons.size()> moved = {};  // The total moved load, by reason.
 
   bool operator==(const Plan&) const = default;
 };

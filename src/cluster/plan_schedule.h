@@ -11,7 +11,7 @@ namespace alloy::cluster {
 
 struct PlanSchedule {
   std::shared_ptr<const Plan> current = std::make_shared<const Plan>();
-  std::shared_ptr<const Plan> next = nullptr;  // Null: none.
+  std::shared_ptr<const Plan> next = nullptr;  // Null if no plan is pending.
   WallTime next_from = {};
 
   const Plan& latest() const { return next ? *next : *current; }

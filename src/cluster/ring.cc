@@ -28,7 +28,7 @@ std::vector<uint64_t> tokens_of(std::string_view name, size_t count) {
   return tokens;
 }
 
-// Dear to make, and many a ring is outdated before anybody asks it: made at the first question.
+// Tokens are built at the first lookup, since they are costly and many rings are never used.
 struct Ring::Tokens {
   Tokens(std::vector<std::string> sorted_names, std::vector<size_t> token_counts)
       : names(std::move(sorted_names)), counts(std::move(token_counts)) {}
@@ -39,7 +39,7 @@ struct Ring::Tokens {
   std::vector<std::string> names;
   std::vector<size_t> counts;             // The number of tokens, for each name.
   mutable std::once_flag is_made;         // Guards everything below.
-  mutable std::vector<uint64_t> tokens;   // Sorted.
+  mutable std::vector<uint64_t> tokens;   // The tokens are sorted.
   mutable std::vector<uint32_t> holders;  // Index into names, for each token.
   // The index of the first token for each value of the upper bits. Tokens are spread evenly, so a
   // search takes only a step or two.

@@ -29,18 +29,18 @@ class Ring {
   using TokenCounts = std::map<std::string, size_t>;
   static Ring weighted(const TokenCounts& counts);
 
-  // Sorted.
+  // Returns the nodes' names, sorted.
   const std::vector<std::string>& names() const;
   // The owner's name; null if the ring is empty.
   const std::string* owner(uint64_t key) const;
-  // The owners of `count` copies, the first one foremost.
-  // Error: not enough nodes: need at least <count>, have <nodes>.
+  // Returns the owners of `count` replicas, the primary first. Fails with "not enough nodes: need
+  // at least <count>, have <nodes>".
   Result<std::vector<std::string>> owners(uint64_t key, size_t count) const;
 
  private:
   struct Tokens;
 
-  std::shared_ptr<const Tokens> tokens_;  // Null: the empty ring.
+  std::shared_ptr<const Tokens> tokens_;  // Null stands for the empty ring.
 };
 
 // The tokens of a node in the order in which they are generated.

@@ -40,7 +40,7 @@ bool Roles::take(RoleChange change) {
         about_self && change.time == old->second.time && change.role != old->second.role;
     if (change.time <= old->second.time && !contradicts_self) return false;
   }
-  // Somebody tells what we were before a restart: the truth with a newer time overrules it.
+  // Gossip about this node's role from before a restart is overruled with a newer timestamp.
   if (about_self) change = {name_, own_role_, tick()};
   if (known_.insert_or_assign(change.node, change).second) remember_stranger(change.node);
   broadcast_(change, {});

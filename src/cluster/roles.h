@@ -34,15 +34,15 @@ class Roles {
   // Error: invalid transition from A to B.
   Result<> change_own_role(NodeRole to, std::function<void()> told);
 
-  // Whoever took this node for dead has forgotten its role, and would give it no work until the
-  // next exchange of everything.
+  // Gossips this node's role again. A peer that took it for dead has forgotten the role, and would
+  // give it no work until the next full state exchange.
   void repeat_own_role() const;
 
   // Returns false and ignores the change if no honest node could have sent it.
   bool on_gossip(const RoleChange& change);
   // The roles in a push/pull exchange.
   RoleTable table() const;
-  // Gives back how many entries no honest node has.
+  // Merges a peer's roles, and returns the number of entries that no honest node would send.
   size_t merge(const RoleTable& remote);
 
   void on_join(std::string_view name, const Address& address);
@@ -50,7 +50,7 @@ class Roles {
 
   NodeRole own_role() const { return own_role_; }
   uint64_t lamport_time() const { return time_; }
-  // Sorted by name; ourselves included.
+  // Returns the peers sorted by name, including this node.
   std::vector<Peer> peers() const;
   size_t peer_count() const { return peers_.size(); }
   const std::map<std::string, RoleChange, std::less<>>& known() const { return known_; }
@@ -69,7 +69,7 @@ class Roles {
   Changed changed_;
   uint64_t time_ = 0;
   NodeRole own_role_ = NodeRole::viewer;
-  // May hold nodes that are no peers (yet): gossip overtakes membership.
+  // This may include nodes that aren't peers yet, since a role can arrive before the membership.
   std::map<std::string, RoleChange, std::less<>> known_;
   // Nodes that weren't members when their role was received, in order.
   std::deque<std::string> strangers_;

@@ -7,12 +7,12 @@
 namespace alloy::cluster {
 
 struct TargetCost {
-  uint64_t key = 0;  // The key by which the cluster shares it.
+  uint64_t key = 0;  // The key by which the cluster assigns the target.
   std::string zone = {};
-  std::string name = {};  // For people.
+  std::string name = {};  // The target's name, for display.
   uint64_t load = 0;  // Samples per minute; zero if that is unknown, as for a target that is down.
-  bool is_pending = false;  // Its first measurement is yet to come.
-  bool is_fixed = false;    // It belongs to a singleton, and no plan can move it.
+  bool is_pending = false;  // The target hasn't been measured yet.
+  bool is_fixed = false;    // The target belongs to a singleton, so no plan can move it.
 };
 
 }  // namespace alloy::cluster

@@ -30,7 +30,7 @@ Duration push_pull_interval(size_t nodes) {
 
 SuspicionTimes suspicion_times(size_t nodes) {
   const double scale = std::max(1.0, std::log10(std::max(1.0, static_cast<double>(nodes))));
-  // Milliseconds: Grafana Alloy truncates the scale to three decimals.
+  // The scale is in thousandths, because Grafana Alloy truncates it to three decimals.
   const auto milliscale = static_cast<int64_t>(scale * 1000);
   const Duration min = suspicion_multiplier * milliscale * (probe_interval / 1000);
   constexpr int wanted = suspicion_multiplier - 2;

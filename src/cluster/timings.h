@@ -8,7 +8,7 @@
 namespace alloy::cluster {
 
 inline constexpr Duration probe_interval = 5s;
-inline constexpr Duration probe_timeout = 2s;  // For a direct ack, and for a relayed one.
+inline constexpr Duration probe_timeout = 2s;  // It applies to direct and relayed acks.
 inline constexpr size_t indirect_checks = 3;
 inline constexpr Duration gossip_interval = 200ms;
 inline constexpr size_t gossip_nodes = 3;
@@ -17,7 +17,7 @@ inline constexpr Duration stream_timeout = 2s;
 inline constexpr Duration leave_timeout = 5s;
 inline constexpr int health_score_max = 7;
 
-// A member at whose address nobody listens is asked this often, and dead after that long. A
+// A member that refuses connections is pinged at this interval, and is dead after the timeout. A
 // program that is restarted under the same name has that time to come back unnoticed.
 inline constexpr Duration refusal_interval = 500ms;
 inline constexpr Duration refusal_timeout = 3s;

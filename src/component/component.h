@@ -49,12 +49,13 @@ class ComponentHost {
 
 // Everything that a component gets when it is created.
 struct Options {
-  std::string id;           // "prometheus.scrape.a": unique inside its module.
-  std::string label;        // "a"
+  std::string id;           // The id, unique in its module, such as "prometheus.scrape.a".
+  std::string label;        // The block's label, such as "a".
   std::string module_path;  // Ids of the modules around it, joined by "/"; empty at the root.
-  std::string data_path;    // A directory of its own; it makes it when it needs one.
-  Logger logger;            // Carries component_path and component_id.
-  MetricRegistry& metrics;  // Its own, with component_path and component_id; vanishes with it.
+  std::string data_path;    // The component's own directory, which it creates when needed.
+  Logger logger;            // The logger adds component_path and component_id.
+  // The component's metrics, with component_path and component_id; they end with it.
+  MetricRegistry& metrics;
   Executor& executor;
   AnyExecutor strand;  // update() and run() are called on this strand.
   Clock& clock;
@@ -127,7 +128,7 @@ template <class Exports>
 class Exporting : public Component {
  protected:
   using Component::Component;
-  // Publishes new exports; users of equal ones are not bothered.
+  // Publishes new exports. If they equal the last ones, their users aren't updated.
   void set_exports(Exports exports) {
     options().host.set_exports(std::make_shared<const Exports>(std::move(exports)));
   }
@@ -173,7 +174,7 @@ class ComponentWith : public TakingArguments<Arguments, Exports> {
   }
 };
 
-// The base of the few whose arguments can only be judged by talking to the network or waiting.
+// The base of components whose update() has to wait, such as for the network, to check arguments.
 template <class Arguments, class Exports = NoExports>
 class AwaitingComponentWith : public TakingArguments<Arguments, Exports> {
  public:
@@ -191,15 +192,15 @@ class AwaitingComponentWith : public TakingArguments<Arguments, Exports> {
 //   extern constexpr ComponentType local_file = {.name = "local.file", ...};
 struct ComponentType {
   std::string_view name;
-  std::string_view doc;  // One sentence.
+  std::string_view doc;  // A one-sentence description of the component.
   Stability stability = Stability::generally_available;
   bool is_community = false;
-  bool is_ours = false;                  // Grafana Alloy doesn't have it.
-  bool supports_live_debugging = false;  // Can show the data that passes through it.
+  bool is_ours = false;                  // Grafana Alloy doesn't have this component.
+  bool supports_live_debugging = false;  // The component can show the data that passes through it.
   // Works only on the data that it is given, without network or files, so `alloy test` runs it.
   bool is_pure = false;
   const Schema* arguments = nullptr;
-  const Schema* exports = nullptr;  // Null: exports nothing.
+  const Schema* exports = nullptr;  // Null if the component exports nothing.
   std::unique_ptr<Component> (*create)(Options options) = nullptr;
   // Finds arguments that the component only refuses when it starts, so that `validate --strict`
   // can name them. Plain `validate` has to accept them, so validate() can't have these rules.

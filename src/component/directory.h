@@ -17,14 +17,14 @@
 namespace alloy {
 
 struct ComponentInfo {
-  std::string name;       // "prometheus.scrape"
-  std::string local_id;   // "prometheus.scrape.a"
+  std::string name;       // For example "prometheus.scrape".
+  std::string local_id;   // For example "prometheus.scrape.a".
   std::string module_id;  // The id of the module that contains it; empty at the root.
-  std::string label;      // "a"; empty if it has none.
+  std::string label;      // The block's label, such as "a", or empty if it has none.
   Health health;
-  // Its last changes since it was first in trouble, oldest first. Only in lists.
+  // The latest health changes since the first problem, oldest first. Only listings fill this in.
   std::vector<Health> health_history = {};
-  // Local ids of the same module.
+  // The edges are given as local ids of components in the same module.
   std::vector<std::string> references_to;
   std::vector<std::string> referenced_by;
   std::vector<std::string> data_flow_edges_to;
@@ -32,7 +32,7 @@ struct ComponentInfo {
   std::vector<std::string> created_module_ids;
   // Tells whether this kind of component can show the data that passes through it.
   bool supports_live_debugging = false;
-  Role role = Role::other;  // Only lists have it.
+  Role role = Role::other;  // Only component listings fill this in.
 
   // Only for a single component: JSON arrays of attributes and blocks, as schema/json.h writes
   // them.
@@ -69,11 +69,11 @@ class ComponentDirectory {
   virtual std::vector<ComponentInfo> unhealthy_blocks() const { return {}; }
   // Tells whether the component exists.
   virtual bool has_component(std::string_view global_id) const = 0;
-  // Nothing if there is no such component, or it is not of the built-in ones.
+  // Returns nothing if the component doesn't exist or isn't a built-in one.
   virtual std::optional<ComponentValues> values_of(std::string_view /*global_id*/) const {
     return std::nullopt;
   }
-  // Adds what the components count, also those whose metrics are not shown. With their labels.
+  // Adds the metrics of all components with their labels, including metrics that aren't exposed.
   virtual void collect_component_metrics(MetricSink&) const {}
 };
 

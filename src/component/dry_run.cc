@@ -26,7 +26,7 @@ Result<> DryRun::check_folder_of_original(const Options& component, std::string_
     ::rmdir(trial.c_str());
     return {};
   }
-  // The reload may be what lets a full queue leave.
+  // A full disk doesn't refuse the reload, which may be what lets a full queue drain.
   if (errno == ENOSPC || errno == EDQUOT) return {};
   return std::unexpected(Error::from_errno("making a folder in " + folder));
 }

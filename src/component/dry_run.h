@@ -16,7 +16,7 @@
 
 namespace alloy {
 
-// From any thread.
+// This class is thread-safe.
 class DryRun {
  public:
   // The running components have their folders below this path.
@@ -34,7 +34,7 @@ class DryRun {
   // A queue names its readers, so that a plan can tell what becomes of the present backlogs.
   void note_readers(const std::vector<std::string>& keys);
 
-  // These two return what has been noted since their last call.
+  // These two functions return what has been noted since their last call.
   Result<> take_failure();
   std::set<std::string> take_readers();
 

@@ -100,7 +100,7 @@ std::shared_ptr<const FileSnapshot::Generation> FileSnapshot::read_present(
     const fs::path name = present_generation(mount);
     auto files = name.empty() ? std::nullopt : read_generation(mount / name);
     if (!files) break;
-    // A generation is whole for as long as the link leads to it.
+    // If the link still points to the same generation, none of its files were deleted meanwhile.
     if (present_generation(mount) == name)
       return std::make_shared<const Generation>(name, *std::move(files));
   }

@@ -25,8 +25,8 @@ class FileSnapshot {
   Result<std::string> read(const std::string& path) const;
   // Returns a text that changes when a link on the way to the file is swapped.
   std::string behind_links(const std::string& path) const;
-  // Returns nothing while the disk shows the same generation. Otherwise it returns this file, or
-  // the files right in this folder, by their paths.
+  // Returns nothing while the disk has the snapshot's generation. Otherwise returns the snapshot's
+  // copy of this file, or of the files directly in this folder, by their paths.
   std::optional<Files> replaced_files(const std::string& path) const;
   // Must be called before a path is read in another way than by read().
   void include(const std::string& path) const;

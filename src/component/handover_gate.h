@@ -31,7 +31,7 @@ class HandoverGate {
   mutable Mutex mutex_;
   Pass pass_ GUARDED_BY(mutex_) = std::make_shared<char>();
   std::weak_ptr<const void> closure_ GUARDED_BY(mutex_);
-  // Each closure begins a new pass, so that a handover which is stuck delays only one of them.
+  // Each closing of the gate begins a new pass, so a stuck handover delays only one closing.
   std::weak_ptr<const void> former_pass_ GUARDED_BY(mutex_);
   SteadyTime waits_until_ GUARDED_BY(mutex_);
 };

@@ -4,7 +4,7 @@
 
 namespace alloy {
 
-// A batch is a plain call on another thread, so this never waits for work that needs this one.
+// Blocking is safe: a batch is a plain call on another thread, which never needs this thread.
 std::shared_ptr<void> LogReaders::pause() {
   const SteadyTime now = real_clock().steady();
   paused_at_ = now;

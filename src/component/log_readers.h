@@ -21,7 +21,7 @@ class LogReaders {
   [[nodiscard]] std::shared_ptr<void> pause();
   bool is_paused() const;
 
-  // A reader keeps one from before it asks is_paused() until it has passed its batch on.
+  // A reader holds this object from before it checks is_paused() until its batch is passed on.
   class Passing {
    public:
     explicit Passing(LogReaders* readers) : readers_(readers) {
@@ -34,18 +34,18 @@ class LogReaders {
     Passing& operator=(const Passing&) = delete;
 
    private:
-    LogReaders* const readers_;  // It is null where a component runs without a program.
+    LogReaders* const readers_;  // Null if a component runs without a program.
   };
 
   // While the result lives, announce_load() calls `listener`, which must not call back. It returns
   // whether its source has caught up with the last load, and announce_load() whether all have.
   [[nodiscard]] std::shared_ptr<void> before_loads(std::function<bool()> listener);
   bool announce_load();
-  // Waits up to 10 s for that. A source would otherwise take two loads for one, and keep a target
-  // that the second one removes from the tenant that the first one has given it.
+  // Waits up to 10 s for all sources to catch up. A source would otherwise merge two loads, and
+  // keep a target that the second removes under the tenant that the first gave it.
   static Task<> await_last_load(LogReaders* readers, StopToken stop);
 
-  // Short lives of containers are only worth finding for these, since a scrape would come too late.
+  // Counts Docker log sources. Only they need short-lived containers; a scrape would be too late.
   std::atomic<int> docker_sources = 0;
 
  private:

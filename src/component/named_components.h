@@ -7,8 +7,8 @@
 namespace alloy {
 
 namespace named {
-inline constexpr std::string_view module_fetcher = "remote.http";  // It serves import.http.
-// The advice on cost has rules for these.
+inline constexpr std::string_view module_fetcher = "remote.http";  // It implements import.http.
+// The advice on cost has rules for these components.
 inline constexpr std::string_view aggregator = "prometheus.aggregate";
 inline constexpr std::string_view sample_writer = "prometheus.remote_write";
 inline constexpr std::string_view line_processor = "loki.process";
@@ -20,10 +20,10 @@ inline constexpr std::string_view profile_filter = "pyroscope.relabel";
 // A test compares these roles with the schemas.
 enum class TargetRole : unsigned char {
   none,
-  finds,        // It exports `targets`.
-  finds_files,  // The same, but they are files.
-  relabels,     // It takes `targets`, and exports `output` and `rules`.
-  scrapes,      // It takes `targets`.
+  finds,        // The component exports `targets`.
+  finds_files,  // The component exports `targets` that are files.
+  relabels,     // The component takes `targets`, and exports `output` and `rules`.
+  scrapes,      // The component takes `targets` and scrapes them.
 };
 
 inline TargetRole target_role_of(std::string_view component) {

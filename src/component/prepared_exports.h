@@ -12,7 +12,7 @@
 
 namespace alloy {
 
-// The runtime's hosts are of this kind.
+// The runtime's component hosts derive from this struct.
 struct PreparedHost {
   virtual ~PreparedHost() = default;
   std::shared_ptr<const void> exports_of_copy;

@@ -14,8 +14,8 @@ namespace alloy {
 class ReadsAgain {
  public:
   virtual ~ReadsAgain() = default;
-  // The component keeps `hold` until it has exported the result of a reading that began after this
-  // call, or has found that it needs none. It only reads from `files` until a call without any.
+  // The component keeps `hold` until it has exported the result of a read that began after this
+  // call, or has found that it needs none. It reads only from `files` until a call passes null.
   virtual void read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) = 0;
   // Returns mount_of() for its file.
   virtual std::string mount() const = 0;

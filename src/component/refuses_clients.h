@@ -15,8 +15,8 @@ class RefusesClients {
   virtual void refuse_clients() = 0;
 };
 
-// A component that checks credentials for the servers of others. Each of its arguments counts as a
-// guard, so credentials that a failed block has replaced or removed let nobody in any more.
+// A component that checks credentials for other components' servers. All its arguments count as
+// guards, so credentials stop working even if the update that replaces or removes them fails.
 class Authenticator : public RefusesClients {
  public:
   // Tells whether the arguments are valid, but leave a server nothing that it could accept.

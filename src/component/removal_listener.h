@@ -3,7 +3,7 @@
 
 namespace alloy {
 
-// The `input` of an otelcol component may be of this kind.
+// The `input` of an otelcol component may implement this interface.
 class RemovalListener {
  public:
   virtual ~RemovalListener() = default;

@@ -41,7 +41,7 @@ bool has_null_input(const ComponentType& type) {
 
 Role role_of(const ComponentType& type) {
   const bool has_outputs = has_field_below(type.arguments->fields, holds_receiver);
-  // A component with targets of its own collects, and an input only adds to that.
+  // A component that exports targets is no processor or destination, even if it has an input.
   if (takes_telemetry(type) && !find_field(*type.exports, nullptr, "targets") &&
       !has_null_input(type))
     return has_outputs ? Role::processor : Role::destination;

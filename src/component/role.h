@@ -10,10 +10,10 @@ struct ComponentType;
 struct MemberType;
 
 enum class Role : unsigned char {
-  other,        // No telemetry passes through it.
-  source,       // It has outputs, but no input.
-  processor,    // It has both.
-  destination,  // It has an input, but no outputs.
+  other,        // No telemetry passes through the component.
+  source,       // The component has outputs, but no input.
+  processor,    // The component has an input and outputs.
+  destination,  // The component has an input, but no outputs.
 };
 Role role_of(const ComponentType& type);
 

@@ -25,7 +25,7 @@ class Services {
       if (type == &key<Interface>) return static_cast<Interface*>(service);
     return nullptr;
   }
-  // One that every program has.
+  // Returns a service that every program has, and aborts if it is missing.
   template <class Interface>
   Interface& get() const {
     auto* service = find<Interface>();

@@ -5,15 +5,15 @@
 
 namespace alloy {
 
-// The runtime's hosts are of this kind.
+// The runtime's component hosts implement this interface.
 class SingletonHost : public ComponentHost {
  public:
   virtual bool is_singleton() const = 0;
-  // Returns the group of singletons from which alone the component gets data, or null.
+  // Returns the group of singletons that is the component's only source of data, or null.
   virtual std::shared_ptr<const std::vector<uint64_t>> followed_singletons() const = 0;
 };
 
-// It is also true inside a custom component or a `foreach` that is a singleton.
+// Tells whether the component is a singleton, or is in a custom component or `foreach` that is.
 inline bool is_singleton(ComponentHost& host) {
   const auto* const singleton = dynamic_cast<SingletonHost*>(&host);
   return singleton != nullptr && singleton->is_singleton();

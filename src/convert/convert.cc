@@ -19,7 +19,7 @@ namespace {
 struct Format {
   std::string_view name;
   Converter convert;
-  bool reviews_guards = false;  // It compares them with Input::former_guards by itself.
+  bool reviews_guards = false;  // The converter checks Input::former_guards itself.
 };
 
 Conversion refuse(std::string what) {

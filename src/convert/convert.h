@@ -1,4 +1,4 @@
-// Configurations of other programs as ours.
+// Converts the configurations of other programs to our language.
 #pragma once
 
 #include <map>
@@ -12,11 +12,12 @@
 
 namespace alloy::convert {
 
-// The use of the result. `alloy convert` prints the same text as Grafana Alloy's, while a
-// configuration that runs at once can be connected better.
+// Says how the result is used. `alloy convert` must print the same text as Grafana Alloy, while a
+// configuration that runs directly can be wired better.
 enum class Purpose : unsigned char { text, run };
 
-// Maps a name such as "receiver/otlp: http: auth" to the digests of the texts that last had it.
+// Maps a guard (a setting that protects a server, such as "receiver/otlp: http: auth") to the
+// digests of the texts that last had it.
 using KnownGuards = std::map<std::string, std::string>;
 
 struct Input {
@@ -24,25 +25,24 @@ struct Input {
   std::vector<std::string> extra_arguments;  // The other program's command line.
   Catalogue catalogue;  // The components and blocks that the result may contain.
   Purpose purpose = Purpose::text;
-  // A program that runs the result has the guards of its last load here. A server is then shut if
-  // the text may be cut off before its guard, or if the environment lacks its credential.
+  // The guards of the last load, set if the result is to run. A server is then disabled if the text
+  // may be truncated before its guard, or if the environment lacks its credential.
   std::optional<KnownGuards> former_guards = {};
 };
 
 struct Conversion {
   std::string text;  // Empty if there is nothing to write.
   Diagnostics diagnostics;
-  KnownGuards guards = {};  // They are the `former_guards` of the next load.
+  KnownGuards guards = {};  // Pass these as `former_guards` to the next load.
 };
 
-// Converts from the format of the name ("prometheus", "promtail", …); one that is not known is a
-// critical diagnostic.
+// Converts from the named format ("prometheus", "promtail", …). An unknown format gives a critical
+// diagnostic.
 Conversion convert(std::string_view format, const Input& input);
 
-// For converters.
-// A critical diagnostic if there are any arguments.
+// Returns a critical diagnostic if there are extra arguments; for converters that take none.
 std::optional<Conversion> refuse_extra_arguments(const Input& input, std::string_view format);
-// Writes the components, and looks for such of the same id.
+// Writes the components into the result, and reports duplicate ids.
 void finish(std::vector<Component> components, Catalogue catalogue, Conversion& result);
 
 }  // namespace alloy::convert

@@ -6,8 +6,8 @@ namespace alloy::convert {
 namespace {
 
 struct Rule {
-  std::string_view prefix;  // The beginning of the path.
-  std::string_view suffix;  // The end of the path; empty matches all blocks.
+  std::string_view prefix;  // The prefix that a block's path must have.
+  std::string_view suffix;  // The path's suffix; empty matches all blocks.
   Quirk quirk = Quirk::usual;
 
   bool matches(std::string_view path) const {
@@ -115,7 +115,7 @@ bool has_no_default(std::string_view path) {
 }
 
 bool is_left_out_when_usual(std::string_view path) {
-  // Only in this component, a missing queue means that there is none.
+  // In this component alone, omitting the block sending_queue disables the queue.
   if (path == "otelcol.exporter.loadbalancing/sending_queue") return false;
   return std::ranges::any_of(left_out, [&](const Rule& one) { return one.matches(path); });
 }

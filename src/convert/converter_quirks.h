@@ -9,11 +9,11 @@
 namespace alloy::convert {
 
 enum class Quirk : unsigned char {
-  usual,  // Values that differ from their default.
-  // Explicit values except zero, because Grafana Alloy has no defaults for this block.
+  usual,  // Writes values that differ from their default.
+  // Writes explicit values except zero, because Grafana Alloy has no defaults for this block.
   given_values,
-  all_values,    // The same, and defaults that were not touched.
-  all_but_zero,  // The same, but never a zero, even where ours isn't one by default.
+  all_values,    // Also writes untouched defaults.
+  all_but_zero,  // Like all_values, but omits zeros even where our default isn't zero.
 };
 
 // Paths are those of blocks: "otelcol.exporter.kafka/producer".

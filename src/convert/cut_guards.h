@@ -1,5 +1,5 @@
-// Notices that a running configuration of Promtail or Grafana Agent may have been cut off within a
-// listener, before what guards it. A Collector's has its own rules, in otelcol/guards.
+// Detects that a running Promtail or Grafana Agent configuration may have been truncated within a
+// listener, before its client authentication. The Collector's rules are in otelcol/guards.
 #pragma once
 
 #include "convert/convert.h"
@@ -8,7 +8,7 @@ namespace alloy::convert {
 
 using Converter = Conversion (*)(const Input& input);
 
-// Leaves the last job out if one of `former_guards`, which must be set, may be cut off from it.
+// Omits the last job if truncation may have removed one of its `former_guards`, which must be set.
 Conversion convert_without_cut_listener(Input input, Converter convert);
 
 }  // namespace alloy::convert

@@ -20,12 +20,12 @@ class Diagnostics {
  public:
   void add(Severity severity, std::string summary, std::string detail = {});
   void add(Severity severity, std::string summary, size_t line);
-  // An error of the usual wording: the converter does not support "the provided WHAT".
+  // Adds the standard error that the converter does not support "the provided WHAT".
   void add_unsupported(std::string_view what, size_t line = 0);
-  // A warning that something of the source is left out, since it means nothing to us.
+  // Adds a warning that a part of the source is left out, since it has no meaning here.
   void add_ignored(std::string_view what, size_t line = 0);
   void add_all(Diagnostics other);
-  // Nothing of this severity any more.
+  // Removes all diagnostics of this severity.
   void remove(Severity severity);
 
   const std::vector<Diagnostic>& all() const { return diagnostics_; }
@@ -34,9 +34,9 @@ class Diagnostics {
   // bypassed.
   bool forbid_output(bool bypass_errors) const;
 
-  // A line each, with its severity in front.
+  // Returns one line per diagnostic, beginning with its severity.
   std::string text() const;
-  // The same with the lines of the source, which Grafana Alloy doesn't name.
+  // Like text(), but with the source's line numbers, which Grafana Alloy doesn't print.
   std::string text_with_lines() const;
   // Returns the warnings about a line of the source, which say what the result lacks. The others
   // are advice that holds for every conversion.

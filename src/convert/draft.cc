@@ -9,8 +9,8 @@
 namespace alloy::convert {
 namespace {
 
-// Formats copy what is global into each job. The text is parsed and formatted in the end, which
-// takes many times its size.
+// Charges the budget, since converters copy global settings into each job. The text is finally
+// parsed and formatted, which takes many times its size.
 bool charge_entry(size_t text_bytes) {
   constexpr size_t entry_bytes = 256;
   constexpr size_t bytes_per_text_byte = 12;

@@ -18,26 +18,26 @@ namespace alloy::convert {
 // The component types that a configuration may be made of.
 using Catalogue = std::span<const ComponentType* const>;
 
-// An expression as its text: a reference to another component, mostly.
+// The source text of an expression, usually a reference to another component.
 struct Expression {
   std::string text;
 };
 
-// The content of a block, in any order: writing puts it into that of the schema. One-of blocks go
-// by their full name ("stage.json") and keep theirs.
+// The content of a block, in any order; it is written in the schema's order. One-of blocks have
+// their full name ("stage.json") and keep their order.
 class Draft {
  public:
   struct Entry;
 
-  // Sets an attribute; null takes it away.
+  // Sets an attribute; a null value removes it.
   void set(std::string_view name, Value value);
   void set(std::string_view name, Expression expression);
-  // Another block of the name. The reference holds until the next call.
+  // Appends a block with this name. The reference is valid until the next call.
   Draft& add(std::string_view name);
   void add(std::string_view name, Draft block);
   // Returns the block with this name and creates it if necessary.
   Draft& block(std::string_view name);
-  // Takes the attribute or the blocks of the name away.
+  // Removes the attribute or all blocks with this name.
   void remove(std::string_view name);
 
   const Entry* find(std::string_view name) const;
@@ -48,7 +48,7 @@ class Draft {
   const std::vector<Entry>& entries() const { return entries_; }
 
   std::string label;
-  // Written even if nothing stands in it.
+  // If true, the block is written even if it is empty.
   bool is_kept = true;
 
  private:
@@ -64,18 +64,17 @@ struct Draft::Entry {
 
 // A component, or a block of the configuration such as `logging`.
 struct Component {
-  std::string name;  // "prometheus.scrape"
-  Draft arguments;   // With the component's label.
+  std::string name;  // The type, such as "prometheus.scrape".
+  Draft arguments;   // Also holds the component's label.
 
-  std::string id() const;  // "prometheus.scrape.default"
+  std::string id() const;  // Returns name and label, such as "prometheus.scrape.default".
 };
 
-// The components as the text of a configuration. What equals its default is left out.
-// Errors: a component that this program does not have; an argument of a type that its field can't
-// have.
+// Returns the components as configuration text, omitting values that equal their default. Fails for
+// a component that this program doesn't have, or an argument of the wrong type.
 Result<std::string> write(const std::vector<Component>& components, Catalogue catalogue);
 
-// The arguments of the component type of the name; null if there is no such type.
+// Returns the schema of a component type's arguments, or null if there is no such type.
 const Schema* find_arguments(Catalogue catalogue, std::string_view component);
 
 // Checks the arguments as far as this is possible for a single block.

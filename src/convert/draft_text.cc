@@ -1,4 +1,4 @@
-// Drafts as text.
+// Writes drafts of components as configuration text.
 #include <algorithm>
 #include <map>
 
@@ -70,9 +70,9 @@ Result<> fill_block(const MemberType& type, const Draft& block, void* member) {
   return type.kind == MemberKind::structure ? fill(type.schema(), block, member) : Result<>();
 }
 
-// Gives the object what the draft says, but for expressions, and lets each block judge itself.
+// Copies the draft's values, except expressions, into the object, and validates each block.
 Result<> fill(const Schema& schema, const Draft& draft, void* object) {
-  std::map<std::string_view, size_t> filled;  // Blocks of a list, by its name.
+  std::map<std::string_view, size_t> filled;  // Counts the filled blocks of each list.
   for (const Draft::Entry& entry : draft.entries()) {
     const FoundField found = find_field(schema, object, entry.name);
     if (!found || found.alternative != nullptr) continue;
@@ -146,7 +146,7 @@ class Writer {
 
   struct Place {
     const Field* field;
-    void* standard;  // The member with its default.
+    void* standard;  // Points to the member's default value.
     size_t order = 0;
   };
 
@@ -229,7 +229,7 @@ class Writer {
     return inner(field.name, type, draft);
   }
 
-  // Tells whether the block leaves the member as it is without the block, which may have other
+  // Tells whether omitting the block gives the same value, since a written block may have other
   // defaults.
   static bool is_as_without(const MemberType& type, const Draft& draft, const void* standard) {
     if (type.kind != MemberKind::structure) return draft.entries().empty();
@@ -268,7 +268,7 @@ class Writer {
     return {};
   }
 
-  // Lists and maps that were set to nothing are written nevertheless.
+  // Lists and maps that were explicitly set to empty are still written.
   Result<> attribute(const Field& field, const Value& value, void* standard) {
     const MemberType& type = *field.type;
     const Value before = encode_value(type, standard);
@@ -305,7 +305,7 @@ class Writer {
   }
 
   std::string& out_;
-  const std::string path_;  // "prometheus.exporter.unix/disk"
+  const std::string path_;  // The block's path, such as "prometheus.exporter.unix/disk".
   const Quirk quirk_;
   bool is_first_ = true;
 };

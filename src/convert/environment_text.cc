@@ -9,21 +9,21 @@ bool is_name_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
 }
 
-// Names of one character that a shell sets, "$" among them.
+// Tells whether this is a shell's special one-character variable, such as "$".
 bool is_special(char c) {
   return std::string_view("*#$@!?-").contains(c) || (c >= '0' && c <= '9');
 }
 
 struct Name {
   std::string_view text;
-  size_t size;  // With its braces.
+  size_t size;  // The size includes the braces.
 };
 
-// The name at the start of `text`, which follows a "$".
+// Reads the variable name at the start of `text`, which follows a "$".
 Name read_name(std::string_view text) {
   if (text.starts_with('{')) {
     const size_t end = text.find('}');
-    // Braces around nothing, or without an end, vanish.
+    // Empty or unclosed braces expand to nothing.
     return end == std::string_view::npos ? Name{"", 1} : Name{text.substr(1, end - 1), end + 1};
   }
   if (!text.empty() && is_special(text.front())) return {text.substr(0, 1), 1};

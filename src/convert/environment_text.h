@@ -1,4 +1,4 @@
-// Texts with variables of the environment in them, as Prometheus' external labels may have.
+// Expands environment variables in texts, such as Prometheus' external labels.
 #pragma once
 
 #include <string>

@@ -5,7 +5,7 @@
 namespace alloy::convert {
 namespace {
 
-// http_headers: {Name: {values: [..], secrets: [..]}} as {Name = [..]}.
+// Converts http_headers from {Name: {values: [..], secrets: [..]}} to {Name = [..]}.
 void convert_headers(const YamlNode& headers, SourceReader& reader, Draft& into) {
   std::vector<Object::Member> members;
   for (const YamlMember& header : headers.members) {

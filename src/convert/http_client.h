@@ -7,14 +7,14 @@
 
 namespace alloy::convert {
 
-// The names of `http_headers`, whose values are spelled otherwise: for the renames of a SourceMap.
+// The entry for a SourceMap's renames that skips `http_headers`, which is converted separately.
 inline constexpr Rename http_headers_elsewhere = {"http_headers", ""};
 
-// Turns what was read into what Prometheus makes of it: a bearer token is an authorization, an
-// authorization has a type, oauth2 has TLS settings. `map` is where the settings came from.
+// Normalises the settings as Prometheus does: a bearer token becomes an authorization, an
+// authorization gets a type, and oauth2 gets TLS settings. `map` is the settings' source.
 void settle_http_client(const YamlNode& map, SourceReader& reader, Draft& into);
 
-// The settings that have no counterpart.
+// Reports the HTTP client settings that have no counterpart.
 void check_http_client(const YamlNode& map, Diagnostics& diagnostics);
 
 }  // namespace alloy::convert

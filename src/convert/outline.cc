@@ -46,7 +46,7 @@ struct OutlineCheck {
     }
   }
 
-  // "metrics.configs.host_filter"
+  // Returns the member's dotted path, such as "metrics.configs.host_filter".
   std::string name_of(const YamlMember& member) const {
     std::string name;
     for (const std::string_view step : split(outline.path, '/'))

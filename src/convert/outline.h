@@ -13,9 +13,9 @@ namespace alloy::convert {
 // Describes the maps at one place. The lists of keys have blanks between them.
 struct Outline {
   std::string_view path;           // "metrics/configs/*": keys, and a star for each item of a list.
-  std::string_view type;           // As the other program's errors name it.
-  std::string_view keys;           // Converted, or reported elsewhere. A star allows all keys.
-  std::string_view left_out = {};  // Valid, but not converted: these get a warning.
+  std::string_view type;           // The type's name in the other program's errors.
+  std::string_view keys;           // Keys that are converted or reported elsewhere; "*" allows all.
+  std::string_view left_out = {};  // Valid keys that only get a warning.
 };
 
 // An unknown key is an error for the reader. In a configuration that is to run it is a warning,
@@ -23,7 +23,7 @@ struct Outline {
 void check_outlines(const YamlNode& root, std::span<const Outline> outlines, Purpose purpose,
                     SourceReader& reader, Diagnostics& diagnostics);
 
-// Reports an error in the same way.
+// Reports an error, or only a warning if the configuration is to run.
 void report_error(size_t line, std::string what, Purpose purpose, SourceReader& reader,
                   Diagnostics& diagnostics);
 

@@ -68,7 +68,7 @@ void add_relabel_rules(const YamlNode* configs, std::string_view name, const Sch
   for (const YamlNode& config : reader.items(configs, "*relabel.Config")) {
     Draft& block = into.add(name);
     reader.read(config, {"relabel.plain", &rule}, block);
-    // Prometheus doesn't mind capitals here.
+    // Prometheus ignores the case of the action.
     if (const Value action = block.value("action"); action.is_string()) {
       block.set("action", Value::string(ascii::lower(action.as_string())));
     }

@@ -14,8 +14,8 @@ namespace alloy::convert {
 // The label of the n-th component (from 0) that is made for the same thing: "a", "a_2", "a_3".
 std::string numbered_label(std::string_view label, size_t index);
 
-// The targets of a list of {targets, labels} as the texts of objects. A group without targets has
-// one at the address, if there is any.
+// Converts a list of {targets, labels} to object literals. A group without targets gets one at
+// `address_otherwise`, if that is set.
 std::vector<std::string> static_targets(const YamlNode* groups, SourceReader& reader,
                                         std::string_view address_otherwise = {});
 
@@ -31,11 +31,11 @@ class TargetList {
   std::vector<std::string> parts_;
 };
 
-// Rules of the name into a component's or an endpoint's block, from a list of relabel configs.
+// Adds a block with this name to `into` for each entry in a list of relabel configs.
 void add_relabel_rules(const YamlNode* configs, std::string_view name, const Schema& component,
                        SourceReader& reader, Draft& into);
 
-// A critical diagnostic for each component whose id another one has already.
+// Adds a critical diagnostic for each component with a duplicate id.
 void check_duplicates(const std::vector<Component>& components, Diagnostics& diagnostics);
 
 }  // namespace alloy::convert

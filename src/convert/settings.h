@@ -1,5 +1,4 @@
-// Settings of another program on their way into the shape that our blocks have, before a schema of
-// ours reads them.
+// Reshapes the settings of another program to match our blocks, before our schema reads them.
 #pragma once
 
 #include <functional>
@@ -14,13 +13,13 @@ namespace alloy::convert {
 
 YamlNode text_node(std::string text);
 
-// It has the lines of the values that have found their way into the result of a conversion.
+// The line numbers of the values that a conversion has used.
 using UsedLines = std::set<size_t>;
 // Adds the value and everything within it. `used` may be null.
 void note_use(const YamlNode& value, UsedLines* used);
 
-// The members of a map, to be moved about. What is null counts as an empty map. The object holds
-// until the map around its own gets another member.
+// Edits the members of a YAML map; null counts as an empty map. The object is valid until the
+// enclosing map gets another member.
 class Settings {
  public:
   explicit Settings(YamlNode& map, UsedLines* used = nullptr);
@@ -31,7 +30,7 @@ class Settings {
   Settings at(std::string_view name);
   // Calls `change` with the map below the name, if there is one.
   void if_given(std::string_view name, const std::function<void(Settings)>& change);
-  // The same for each map of the list below the name.
+  // Calls `change` with each map of the list that has this name.
   void each(std::string_view name, const std::function<void(Settings)>& change);
 
   void rename(std::string_view from, std::string_view to);
@@ -42,15 +41,15 @@ class Settings {
   // Sets the value only if there is none.
   void set_default(std::string_view name, std::string text);
   void set(std::string_view name, YamlNode value);
-  // The members of the map below the name stand beside it from now on.
+  // Moves the members of the named map one level up.
   void lift(std::string_view name);
-  // All members but these go into a map of the name.
+  // Moves all members except those in `but` into the map named `into`.
   void gather(std::string_view into, std::initializer_list<std::string_view> but);
-  // The members with these names, if there are any, go into a map of the name.
+  // Moves the listed members, where present, into the map with this name.
   void move_into(std::string_view name, std::initializer_list<std::string_view> members);
-  // A map of maps becomes a list, in the order of the names, which are members then.
+  // Turns a map of maps into a list sorted by name. Each item gets its name as the member `key`.
   void list_by_name(std::string_view name, std::string_view key);
-  // "16" of MiB becomes the text "16MiB".
+  // Renames a setting in MiB and adds the unit: "16" becomes "16MiB".
   void rename_mebibytes(std::string_view from, std::string_view to);
 
   YamlNode& node() { return *map_; }

@@ -16,8 +16,8 @@
 namespace alloy::convert {
 namespace {
 
-// The fields of a tls_config, whichever program it is of. The last has no counterpart, which
-// check_http_client() says.
+// The renames for any program's tls_config. max_version has no counterpart, which
+// check_http_client() reports.
 constexpr Rename tls_names[] = {
     {"ca", "ca_pem"}, {"cert", "cert_pem"}, {"key", "key_pem"}, {"max_version", ""}};
 
@@ -30,7 +30,7 @@ struct Unit {
   std::string_view name;
   Duration length;
 };
-// The order in which they may follow each other.
+// The units are listed in the order in which a duration must have them.
 constexpr Unit prometheus_units[] = {{"y", 365 * 24h}, {"w", 7 * 24h}, {"d", 24h}, {"h", 1h},
                                      {"m", 1min},      {"s", 1s},      {"ms", 1ms}};
 
@@ -123,7 +123,7 @@ void SourceReader::wrong_type(const YamlNode& node, std::string_view type) {
 
 std::span<const YamlNode> SourceReader::items(const YamlNode* node, std::string_view type) {
   if (node == nullptr || node->is_null()) return {};
-  // The owner of the budget refuses the result then.
+  // Once the budget is spent, its owner refuses the result anyway.
   if (ThreadBudget::current() != nullptr && ThreadBudget::current()->is_spent()) return {};
   if (!node->is_list()) {
     wrong_type(*node, fmt::format("[]{}", type));
@@ -181,7 +181,7 @@ Value SourceReader::object_value(const YamlNode& node, const MemberType& type) {
   return Value::object(Object::sorted(std::move(members)));
 }
 
-// A value of the type that it has in YAML.
+// Converts a node to a value of the type that it has in YAML.
 Value SourceReader::any_value(const YamlNode& node, const MemberType& any) {
   if (node.is_list()) return list_value(node, any);
   if (node.is_map()) return object_value(node, any);

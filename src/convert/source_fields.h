@@ -16,12 +16,12 @@ namespace alloy::convert {
 // A field of the source that has another name here, or that is handled elsewhere.
 struct Rename {
   std::string_view source;
-  std::string_view ours;  // Empty: known, but not converted here.
+  std::string_view ours;  // Empty if the field is known, but not converted here.
 };
 
 // Describes how to convert a map in the source.
 struct SourceMap {
-  std::string_view type;  // As the other program's errors name it: "config.plain".
+  std::string_view type;  // The name in the other program's errors: "config.plain".
   const Schema* schema;   // The schema of our block. Null means that only the renames are known.
   std::span<const Rename> renames = {};
 };
@@ -30,26 +30,26 @@ class SourceReader {
  public:
   // Reads the members of the map into the block. Errors go to errors().
   void read(const YamlNode& map, const SourceMap& source, Draft& into);
-  // The same for a map whose fields are all taken care of elsewhere: only looks for unknown ones.
+  // Only reports unknown fields, for a map whose fields are all converted elsewhere.
   void check_names(const YamlNode& map, std::string_view type,
                    std::span<const std::string_view> names);
 
-  // A value for a field of ours, null for null. Durations may have the units d, w and y.
+  // Converts a node to a value of our type; null stays null. Durations may use d, w and y.
   Value value(const YamlNode& node, const MemberType& type);
-  // A map of texts, the members in the order of their keys.
+  // Converts a map of strings, with its members sorted by key.
   Value text_map(const YamlNode& node);
-  // The items of the list; none for null, an error for anything else.
+  // Returns the items of a list, or none for null. Any other node is reported as an error.
   std::span<const YamlNode> items(const YamlNode* node, std::string_view type);
 
-  // "line 7: field x not found in type config.plain" and the like.
+  // Records an error such as "line 7: field x not found in type config.plain".
   void mistake(size_t line, std::string what);
   void unknown_field(const YamlMember& member, std::string_view type);
-  // An error that is the whole error, whatever else there is.
+  // Records an error that result() returns on its own, unless mistake() has recorded any.
   void refuse(std::string what, size_t line = 0);
 
-  // Nothing, or one error with all errors.
+  // Returns success, or one error that lists all mistakes, or else the error of refuse().
   Result<> result() const;
-  // Returns the same errors one by one, each with its line or 0.
+  // Returns the recorded errors one by one, each with its line or 0.
   using SourceError = std::pair<size_t, std::string>;
   std::vector<SourceError> errors() const;
 
@@ -61,7 +61,7 @@ class SourceReader {
   Value object_value(const YamlNode& node, const MemberType& type);
   void wrong_type(const YamlNode& node, std::string_view type);
 
-  std::vector<SourceError> errors_;  // In the order of their lines.
+  std::vector<SourceError> errors_;  // The errors are sorted by line.
   SourceError refusal_;
 };
 

@@ -1,4 +1,4 @@
-// Writes a tree as YAML again: for settings that are a text of their own with us.
+// Writes a tree as YAML again, for settings that our components take as a YAML string.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace alloy::convert {
 
-// In the manner of Go's YAML library: two blanks a level, lists as far left as their key.
+// Uses the layout of Go's YAML library: two spaces per level, and lists aligned with their key.
 std::string to_yaml(const YamlNode& node);
 
 }  // namespace alloy::convert

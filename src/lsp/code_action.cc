@@ -1,4 +1,4 @@
-// textDocument/codeAction: puts in what a diagnostic says was probably meant.
+// textDocument/codeAction: applies the correction that a diagnostic suggests.
 #include "lsp/session.h"
 
 namespace alloy::lsp {
@@ -18,8 +18,8 @@ struct Correction {
   std::string_view by;
 };
 
-// A message ends with `did you mean "x"?` where something near is known. What is replaced is the
-// name that it quotes before that, or else all that it is about, which is a name then.
+// A message ends with `did you mean "x"?` if a similar name is known. The fix replaces the name
+// quoted before that, or else the diagnostic's whole range, which is then a name.
 std::optional<Correction> find_correction(const OpenText& text, Extent extent,
                                           std::string_view message) {
   constexpr std::string_view query = "\ndid you mean \"";

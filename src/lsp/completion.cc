@@ -110,7 +110,7 @@ Answer completion(Session& session, const JsonValue& parameters, Scratch& scratc
   const Proposals proposals = propose(meanings, cursor->text, cursor->offset);
   const JsonValue range =
       json_of(scratch, *cursor->text, proposals.replaced, session.client.encoding);
-  // An attribute or block that is there already only gets another name.
+  // In an existing attribute or block, only the name is replaced.
   const std::string_view behind = cursor->text->text().substr(proposals.replaced.end);
   const size_t next = behind.find_first_not_of(" \t");
   const bool is_complete =

@@ -24,7 +24,7 @@ std::string values_text(const MemberType& type) {
   if (element.kind != MemberKind::enumeration) return "";
   std::string text = "; one of ";
   for (const EnumEntry& entry : element.enumeration->entries) {
-    if (entry.name.empty()) continue;  // Another spelling of the default.
+    if (entry.name.empty()) continue;  // An empty name is an alias of the default.
     if (!text.ends_with(' ')) text += ", ";
     text += fmt::format("`{}`", quote(entry.name));
   }

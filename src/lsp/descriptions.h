@@ -14,15 +14,15 @@ std::string describe(const ComponentType& component);
 std::string describe(const CustomComponent& component);
 std::string describe(const StandardName& name);
 std::string describe(const ProgramBlock& block);
-// An attribute: its type, its default, what it is for. Empty if the schema has none of the name.
+// Describes an attribute's type, default and purpose. The text is empty for an unknown name.
 std::string describe_attribute(const Schema& schema, std::string_view name);
-// A block within a component.
+// Describes a block within a component.
 std::string describe_part(const Field& field, std::string_view name);
 std::string describe_export(const ComponentType& component, std::string_view name);
-// An argument or export of a declare.
+// Describes an argument or export of a `declare` block.
 std::string describe_declared(const StatementPlace& block);
 
-// The value that the attribute of an argument block has, as it is written; else empty.
+// Returns the source text of an attribute's value in an argument block, or an empty text.
 std::string_view written_value(const StatementPlace& block, std::string_view attribute);
 
 }  // namespace alloy::lsp

@@ -131,7 +131,8 @@ Diagnosis::List Diagnosis::remembered(const OpenText& text) const {
          before[before.size() - 1 - same_end] == now[now.size() - 1 - same_end]) {
     ++same_end;
   }
-  const auto shift = static_cast<uint32_t>(now.size() - before.size());  // Wraps around if shorter.
+  // Wraps if the text shrank.
+  const auto shift = static_cast<uint32_t>(now.size() - before.size());
   List kept;
   for (syntax::Diagnostic diagnostic : last->second.found) {
     const Extent extent = extent_of(diagnostic.range, before);

@@ -18,7 +18,7 @@ class Diagnosis {
 
   Diagnosis(Session& session, Publish publish) : session_(session), publish_(std::move(publish)) {}
 
-  // Something changed in the text, which may concern its whole folder.
+  // Schedules a check after the text has changed, which may affect its whole folder.
   void expire(const OpenText& text);
   void expire_all();
   bool has_work() const { return !expired_.empty(); }
@@ -41,7 +41,7 @@ class Diagnosis {
 
   Session& session_;
   Publish publish_;
-  std::set<std::string> expired_;  // Folders, or URIs of what is no file.
+  std::set<std::string> expired_;  // Folders, or URIs of texts that aren't files.
   // The key is the folder; the value contains the texts with diagnostics.
   std::map<std::string, std::set<std::string>> published_;
   std::map<std::string, Judgement, std::less<>> judgements_;  // The key is the URI.

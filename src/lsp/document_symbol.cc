@@ -21,12 +21,12 @@ class SymbolWriter {
   SymbolWriter(const Session& session, const OpenText& text, Scratch& scratch)
       : session_(session), text_(text), scratch_(scratch) {}
 
-  // Each symbol holds those inside of it.
+  // Returns the symbols as a tree, in which each block contains its statements.
   JsonValue tree() const {
     const auto& statements = text_.outline.statements;
     std::vector<std::vector<JsonValue>> children(statements.size());
     std::vector<JsonValue> outermost;
-    // Backwards: what is inside of a block stands behind its beginning.
+    // Iterates backwards, so that a block's children are complete before the block itself.
     for (size_t i = statements.size(); i-- > 0;) {
       const OutlineStatement& statement = statements[i];
       if (!is_shown(statement)) continue;
@@ -43,7 +43,7 @@ class SymbolWriter {
     return make_array(scratch_, outermost);
   }
 
-  // For clients that know no trees.
+  // Returns a flat list of symbols, for clients that don't support trees.
   JsonValue list() const {
     std::vector<JsonValue> symbols;
     for (const OutlineStatement& statement : text_.outline.statements) {

@@ -32,7 +32,7 @@ Difference difference(std::string_view before, std::string_view after) {
 
 }  // namespace
 
-// Without a text that can be parsed nothing changes: why is among the diagnostics.
+// A text that can't be parsed stays unchanged; the diagnostics already show the reason.
 Answer formatting(Session& session, const JsonValue& parameters, Scratch& scratch) {
   const TextPointer text = session.text_of(parameters);
   if (text == nullptr) return refuse(ErrorCode::invalid_parameters, "there is no such document");

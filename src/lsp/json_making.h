@@ -1,4 +1,4 @@
-// Making JSON for answers, in memory that lives as long as one message is worked on.
+// Builds JSON for responses, in memory that lives while one message is handled.
 #pragma once
 
 #include <initializer_list>
@@ -18,7 +18,7 @@ inline JsonValue make_array(Scratch& scratch, const std::vector<JsonValue>& elem
   return JsonValue::array(scratch.keep(std::span(elements)));
 }
 
-// The names must live on, as literals do.
+// The members' names aren't copied, so they must outlive the object, as literals do.
 inline JsonValue make_object(Scratch& scratch, std::span<const JsonMember> members) {
   return JsonValue::object(scratch.keep(members));
 }
@@ -36,7 +36,7 @@ inline JsonValue find_inside(const JsonValue& value, std::initializer_list<std::
   return *found;
 }
 
-// "" for what is no text.
+// Returns the string at the path, or "" if the value isn't a string.
 inline std::string_view text_inside(const JsonValue& value,
                                     std::initializer_list<std::string_view> path) {
   const JsonValue found = find_inside(value, path);

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 // The limit for nested blocks; nobody writes more.
 constexpr size_t nesting_max = 100;
 
-// The value of an expression that knows no more than where its file is.
+// Evaluates an expression whose only variable is the path of its module.
 std::optional<std::string> evaluate_path(std::string_view expression,
                                          const std::string& module_path) {
   const auto parsed =
@@ -59,7 +59,7 @@ NamesPointer Meanings::find_import(const Names& names, const StatementPlace& imp
   const std::string& folder = names.configuration().module_path;
   const auto path = evaluate_path(import.text->text(filename->statement().inside), folder);
   if (!path || path->empty()) return nullptr;
-  // The program looks from where it was started, which mostly is the folder or that of the editor.
+  // Relative paths start at the program's working folder, usually the file's or the editor's.
   fs::path found = fs::path(folder) / *path;
   std::error_code error;
   if (!fs::exists(found, error)) found = fs::absolute(*path, error);
@@ -116,14 +116,15 @@ BlockMeaning meaning_in_schema(const Schema& schema, std::string_view name) {
 }
 
 BlockMeaning Meanings::meaning_of(const StatementPlace& block) const {
-  // From the block outwards to the one that stands right in a module, and back.
+  // Walks outwards to the block that is directly in a module, and then back inwards.
   std::vector<StatementPlace> way = {block};
   const auto is_in_module = [&](const StatementPlace& place) {
     const size_t parent = place.statement().parent;
     return parent == no_statement || names_->module_inside({place.text, parent}) != no_module;
   };
   while (!is_in_module(way.back())) {
-    if (names_->module_inside(way.back()) != no_module) return {.is_module = true};  // A template.
+    // A foreach template.
+    if (names_->module_inside(way.back()) != no_module) return {.is_module = true};
     if (way.size() > nesting_max) return {};
     way.push_back({block.text, way.back().statement().parent});
   }

@@ -14,19 +14,19 @@ namespace alloy::lsp {
 
 using NamesPointer = std::shared_ptr<const Names>;
 
-// A declare, and the names of the configuration or module that it stands in.
+// A `declare` block, and the names of the configuration or module that contains it.
 struct CustomComponent {
   NamesPointer names;
   StatementPlace declare;
 };
 
 struct BlockMeaning {
-  // The inside holds blocks that see each other.
+  // True if the block's body is a module, whose blocks can refer to each other.
   bool is_module = false;
   // The schema of the contents. Null if it is unknown or if any attribute is allowed.
   const Schema* schema = nullptr;
   const ComponentType* component = nullptr;
-  const Field* field = nullptr;  // For a part of something: how that describes it.
+  const Field* field = nullptr;  // For a nested block, its field in the parent's schema.
   std::optional<CustomComponent> custom;
 };
 
@@ -58,14 +58,14 @@ class Meanings {
   mutable std::map<std::string, NamesPointer> imported_paths_;
 };
 
-// The part of the schema that a block of the name inside of it is.
+// Returns the meaning of the schema's nested block with this name.
 BlockMeaning meaning_in_schema(const Schema& schema, std::string_view name);
 
-// The labelled blocks of a kind right in a declare: its arguments or exports.
+// Returns the argument or export blocks that are directly in a `declare` block.
 std::vector<StatementPlace> parts_of_declare(const CustomComponent& component,
                                              std::string_view kind);
 
-// Returns the one of them that has the label.
+// Returns the argument or export block that has this label.
 std::optional<StatementPlace> find_part(const CustomComponent& component, std::string_view kind,
                                         std::string_view label);
 

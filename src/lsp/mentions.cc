@@ -45,7 +45,7 @@ void MentionFinder::add_statement(const StatementPlace& place) {
   add_custom_block(place);
 }
 
-// own "a" { name = 1 } mentions the declare and its argument; m.own "a" { } the import, too.
+// `own "a" { name = 1 }` mentions a declare and its argument; `m.own "a" { }` also an import.
 void MentionFinder::add_custom_block(const StatementPlace& block) {
   const OutlineStatement& statement = block.statement();
   const auto dot = static_cast<uint32_t>(std::min(statement.name.find('.'), statement.name.size()));
@@ -91,7 +91,7 @@ Extent name_of_target(const StatementPlace& target) {
   if (statement.is_block())
     return statement.has_label ? statement.label_extent : statement.name_extent;
   if (is_local_value(target)) return statement.name_extent;
-  // var = "item"
+  // The name is the quoted value, as in `var = "item"`.
   const std::string_view value = target.text->text(statement.inside);
   const size_t open = value.find('"');
   const size_t close = value.rfind('"');

@@ -17,7 +17,7 @@ struct Mention {
   bool is_declaration = false;
 };
 
-// All in one text of the configuration, in no order.
+// Returns all mentions in one text of the configuration, in no particular order.
 std::vector<Mention> find_mentions(const Meanings& meanings, const TextPointer& text);
 
 // Returns the position of a target's name.

@@ -84,12 +84,12 @@ std::optional<Result<std::string>> MessageReader::read_head() {
   const size_t end = text.find(empty_line);
   if (end == std::string_view::npos) {
     if (text.size() <= head_bytes_max) return std::nullopt;
-    // A head may have begun at the end.
+    // The last bytes are kept, since a header may have begun there.
     at_ += text.size() - head_bytes_max / 2;
     if (std::exchange(is_skipping_, true)) return std::nullopt;
     return fail("there is no head of a message", ErrorKind::invalid);
   }
-  // The last one counts: before it there may be the rest of something broken.
+  // The last Content-Length counts, since the rest of a broken message may precede it.
   const std::string_view head = text.substr(0, end);
   size_t found = std::string_view::npos;
   for (size_t at = find_length(head); at != std::string_view::npos; at = find_length(head, at + 1))

@@ -46,7 +46,7 @@ Names::Names(Configuration configuration) : configuration_(std::move(configurati
   for (const TextPointer& text : configuration_.texts) add(text);
 }
 
-// Adds the module that the block's inside is, if it is one.
+// Adds a module for the block's body, if the block opens one.
 size_t Names::open_module(const StatementPlace& place, size_t around) {
   const OutlineStatement& block = place.statement();
   const auto& statements = place.text->outline.statements;

@@ -30,7 +30,7 @@ struct StatementPlace {
 
 // The value of an attribute of the block, if it is nothing but a string.
 std::optional<std::string> text_attribute(const StatementPlace& block, std::string_view name);
-// The attribute or block of the name right in the block.
+// Returns the attribute or block with this name that is directly in the block.
 std::optional<StatementPlace> find_in_block(const StatementPlace& block, std::string_view name);
 
 bool is_local_value(const StatementPlace& place);
@@ -44,7 +44,7 @@ class Names {
   struct Module {
     ModuleKind kind = ModuleKind::root;
     size_t outer = no_module;
-    std::optional<StatementPlace> block;  // The declare or foreach.
+    std::optional<StatementPlace> block;  // The declare or foreach block.
     // The key is the id; a local value counts as a block. If several are equal, the first one
     // counts.
     std::map<std::string, StatementPlace, std::less<>> blocks;
@@ -64,16 +64,16 @@ class Names {
 
   const Configuration& configuration() const { return configuration_; }
   const Module& module(size_t index) const { return modules_[index]; }
-  // In which module the statement lies.
+  // Returns the module that contains the statement.
   size_t module_around(const StatementPlace& place) const;
   // Returns the module inside the block; no_module for most blocks.
   size_t module_inside(const StatementPlace& place) const;
-  // In which module a cursor is.
+  // Returns the module that contains the cursor.
   size_t module_at(const TextPointer& text, size_t offset) const;
 
   std::optional<Found> find(size_t module, std::span<const std::string_view> path) const;
   std::optional<Found> find(const TextPointer& text, const NameUse& use) const;
-  // The declare or import of the label.
+  // Returns the declare or import block with this label.
   std::optional<StatementPlace> find_custom(size_t module, std::string_view label) const;
 
  private:
@@ -92,7 +92,7 @@ class Names {
   std::map<std::string, std::vector<Modules>, std::less<>> by_text_;
 };
 
-// The names of a use, as they stand in its text.
+// Returns the parts of a dotted name, as written in the text.
 std::vector<std::string_view> path_of(const OpenText& text, const NameUse& use);
 
 }  // namespace alloy::lsp

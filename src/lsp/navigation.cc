@@ -24,7 +24,7 @@ std::optional<Mention> mention_at(const Meanings& meanings, const Cursor& cursor
   return std::nullopt;
 }
 
-// Everywhere that the target is named: in its configuration, and in all others that may import it.
+// Finds all mentions of the target, in its configuration and in all others that may import it.
 std::vector<Occurrence> find_occurrences(Session& session, const Meanings& own,
                                          const StatementPlace& target) {
   std::vector<Occurrence> found;
@@ -52,7 +52,7 @@ JsonValue location(const Session& session, const OpenText& text, Extent extent, 
                                {"range", json_of(scratch, text, extent, session.client.encoding)}});
 }
 
-// import.file "m" { filename = "|" }: the files that it brings.
+// Returns the imported files if the cursor is in the `filename` of an import.file block.
 Answer imported_files(const Session& session, const Meanings& meanings, const Cursor& cursor,
                       Scratch& scratch) {
   const size_t value = cursor.text->outline.value_at(cursor.offset);
@@ -101,7 +101,7 @@ Answer references(Session& session, const JsonValue& parameters, Scratch& scratc
   return make_array(scratch, locations);
 }
 
-// The same name elsewhere in the text.
+// Finds all mentions of the name under the cursor in the same text.
 Answer document_highlight(Session& session, const JsonValue& parameters, Scratch& scratch) {
   const auto cursor = session.cursor_of(parameters);
   if (!cursor) return std::unexpected(cursor.error());

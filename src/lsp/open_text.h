@@ -14,9 +14,9 @@ namespace alloy::lsp {
 
 struct OpenText {
   std::string uri;
-  std::string path;                // Empty if it is no file.
+  std::string path;                // Empty if the text isn't a file.
   std::optional<int64_t> version;  // The version in the editor; nothing for a file on disk.
-  syntax::SourcePointer source;    // Named by its path, or else by its URI.
+  syntax::SourcePointer source;    // Its name is the path, or else the URI.
   TextPlaces places;
   Outline outline;
 

@@ -11,7 +11,7 @@ namespace {
 
 using syntax::TokenKind;
 
-// The parser allows no deeper nesting, and each name or stray bracket searches all around it.
+// The parser's nesting limit. It also bounds the search for each name or stray bracket.
 constexpr size_t open_brackets_max = 1000;
 
 TokenKind closing(TokenKind open) {
@@ -67,15 +67,15 @@ class OutlineReader {
 
   std::string_view text_;
   Outline outline_;
-  size_t at_ = 0;                // The next token.
-  std::vector<size_t> blocks_;   // The open ones.
-  std::vector<TokenKind> open_;  // Brackets of the current value.
+  size_t at_ = 0;                // The index of the next token.
+  std::vector<size_t> blocks_;   // The blocks that are still open.
+  std::vector<TokenKind> open_;  // The open brackets of the current value.
 };
 
 Extent OutlineReader::extent_of(const syntax::Token& token) const {
   const size_t begin = token.position.offset;
   size_t end = begin + token.text.size();
-  if (token.kind == TokenKind::comment) {  // Its text may have lost characters.
+  if (token.kind == TokenKind::comment) {  // The token's text may be shortened.
     const bool is_line = text_.substr(begin).starts_with("//");
     end = text_.find(is_line ? "\n" : "*/", begin + 2);
     end = end == std::string_view::npos ? text_.size() : end + (is_line ? 0 : 2);
@@ -114,7 +114,7 @@ void OutlineReader::close_block() {
   ++at_;
 }
 
-// a.b.c, where the last name may be missing.
+// Reads a dotted name such as a.b.c, whose last part may be missing.
 std::vector<Extent> OutlineReader::read_names() {
   std::vector<Extent> names = {token().extent};
   ++at_;
@@ -191,7 +191,7 @@ bool OutlineReader::at_next_statement() const {
   return is_on_same_line(TokenKind::left_curly, ahead);
 }
 
-// False if the bracket belongs to the block around the value.
+// Returns false if the bracket closes the block around the value.
 bool OutlineReader::close_bracket() {
   const auto outermost = open_.rbegin() + std::min<ptrdiff_t>(std::ssize(open_), open_brackets_max);
   const auto opening = std::ranges::find(open_.rbegin(), outermost, kind(), closing);

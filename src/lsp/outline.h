@@ -20,29 +20,29 @@ namespace alloy::lsp {
 inline constexpr size_t no_statement = static_cast<size_t>(-1);
 
 struct OutlineStatement {
-  // A word has neither a value nor a body yet.
+  // A `word` is a name that has neither a value nor a body yet.
   enum class Kind : unsigned char { word, attribute, block };
 
   Kind kind = Kind::word;
-  std::string name;    // All parts, joined by dots.
+  std::string name;    // The name's parts, joined by dots.
   Extent name_extent;  // The position of all parts of the name.
   std::string label;
-  Extent label_extent;  // Between the quotes.
+  Extent label_extent;  // The label without its quotes.
   bool has_label = false;
   Extent extent;
-  Extent inside;                 // Between the curlies, or the value.
-  size_t parent = no_statement;  // The block around it.
-  uint32_t depth = 0;            // The number of blocks around it.
+  Extent inside;                 // A block's body without braces, or an attribute's value.
+  size_t parent = no_statement;  // The index of the enclosing block.
+  uint32_t depth = 0;            // The number of enclosing blocks.
 
   bool is_block() const { return kind == Kind::block; }
-  // "prometheus.scrape.a"
+  // Returns name and label, such as "prometheus.scrape.a".
   std::string id() const { return has_label ? name + "." + label : name; }
 };
 
 // A dotted path in an expression, as long as it consists of names only.
 struct NameUse {
   std::vector<Extent> names;
-  size_t statement = no_statement;  // The attribute in whose value it stands.
+  size_t statement = no_statement;  // The attribute whose value contains the path.
 
   Extent extent() const { return {names.front().begin, names.back().end}; }
 };
@@ -54,9 +54,9 @@ struct OutlineToken {
 };
 
 struct Outline {
-  std::vector<OutlineStatement> statements;  // In the order of the text.
-  std::vector<NameUse> uses;                 // Sorted in the same way.
-  std::vector<OutlineToken> tokens;          // Without comments.
+  std::vector<OutlineStatement> statements;  // Statements are in source order.
+  std::vector<NameUse> uses;                 // Uses are in source order too.
+  std::vector<OutlineToken> tokens;          // All tokens except comments.
   std::vector<Extent> comments;
 
   // The innermost block whose inside holds the offset.

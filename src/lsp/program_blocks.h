@@ -1,4 +1,4 @@
-// The blocks that are no components: what the language and the program itself take.
+// Describes the blocks that aren't components, but belong to the language or the program.
 #pragma once
 
 #include <cstdint>

@@ -67,7 +67,7 @@ class StatementProposer {
   void propose_field(const Schema& schema, const Field& field);
   void propose_part(const Field& field, std::string name);
   void propose_arguments(const CustomComponent& component);
-  // The inside of a new block: what it can't do without.
+  // Returns the snippet for a new block's body, which has its required members.
   static std::string inside_snippet(const Schema* schema, std::string_view indent, int& number);
   static std::string inside_of(const Schema* schema) {
     int number = first_place;

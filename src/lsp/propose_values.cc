@@ -161,7 +161,7 @@ std::vector<Proposal> propose_enumerators(const Meanings& meanings,
   const MemberType* type = type_of(meanings, attribute);
   if (type == nullptr || element_of(*type).kind != MemberKind::enumeration) return list;
   for (const EnumEntry& entry : element_of(*type).enumeration->entries) {
-    if (entry.name.empty()) continue;  // Another spelling of the default.
+    if (entry.name.empty()) continue;  // An empty name is an alias of the default.
     list.push_back(
         {.label = std::string(entry.name), .kind = ProposalKind::enumerator, .rank = fitting});
   }

@@ -132,7 +132,7 @@ void Server::answer(Message& message) {
     return respond(is_id(id) ? id : JsonValue(), std::unexpected(*message.mistake), scratch);
   const bool is_response =
       message.content.find("result") != nullptr || message.content.find("error") != nullptr;
-  if (method.is_null() && is_response) return;  // To a request of ours, all of which are wishes.
+  if (method.is_null() && is_response) return;  // Responses to our requests are ignored.
   if (!method.is_text() || !(id.is_null() || is_id(id))) {
     return respond(is_id(id) ? id : JsonValue(),
                    refuse(ErrorCode::invalid_request, "the message is no request"), scratch);
@@ -204,8 +204,7 @@ void Server::read_folders(const JsonValue& parameters) {
   session_.workspace.set_folders(std::move(folders));
 }
 
-// Notices that are unknown, or for which it is too early or too late, are left alone, as the
-// protocol has it.
+// As the protocol says, notifications are ignored if they are unknown, too early or too late.
 void Server::notice(std::string_view method, const JsonValue& parameters) {
   if (method == "exit") {
     is_over_ = true;
@@ -254,7 +253,7 @@ void Server::close(const JsonValue& parameters) {
   diagnosis_.expire(*closed);
 }
 
-// Other programs change files, too.
+// Asks the client to report changes that other programs make to files.
 void Server::watch_files() {
   Scratch scratch;
   const JsonValue watcher = make_object(scratch, {{"globPattern", JsonValue::text("**/*.alloy")}});
@@ -271,7 +270,7 @@ void Server::watch_files() {
                  make_object(scratch, {{"registrations", make_array(scratch, {registration})}})}}));
 }
 
-// A notice has no answer: what is wrong with one goes to the client's log.
+// A notification has no response, so its errors go to the client's log.
 void Server::complain(std::string_view text) {
   constexpr int error = 1;
   Scratch scratch;

@@ -21,8 +21,8 @@ namespace alloy::lsp {
 struct ServerOptions {
   runtime::ValidateOptions language;
   ConfigurationRule rule = ConfigurationRule::automatic;
-  std::string version;     // Sent to the client.
-  std::string manual_url;  // Hints link to the pages below it. Without one, they have no links.
+  std::string version;     // The version that is sent to the client.
+  std::string manual_url;  // The base URL for links in hints; empty means no links.
 };
 
 class Server {
@@ -36,9 +36,9 @@ class Server {
   // Does the next thing that waits to be done. False if there is nothing.
   bool work();
 
-  // After `exit`, or when the client is gone.
+  // Returns true after the notification `exit`, or when the client is gone.
   bool is_over() const { return is_over_; }
-  // 0 if the client asked for a shutdown first.
+  // Returns 0 if the client asked for a shutdown first, and 1 otherwise.
   int exit_status() const { return state_ == State::shut_down ? 0 : 1; }
   // The process of the client, if it is known. The server ends with it.
   std::optional<int> client_process() const { return client_process_; }
@@ -50,7 +50,7 @@ class Server {
     Scratch scratch;
     std::string body;
     JsonValue content;
-    std::optional<ResponseError> mistake;  // The reason why it can't be answered.
+    std::optional<ResponseError> mistake;  // Why the message can't be answered.
   };
 
   void read(Result<std::string> body);

@@ -62,7 +62,7 @@ struct Session {
 
 JsonValue json_of(Scratch& scratch, Place place);
 JsonValue json_of(Scratch& scratch, const OpenText& text, Extent extent, PositionEncoding encoding);
-// Nothing if the value is no place.
+// Returns nothing if the value isn't a valid position.
 std::optional<Place> place_of_json(const JsonValue& value);
 
 // Answers to requests, each named like its method: textDocument/formatting and so on.

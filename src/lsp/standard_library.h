@@ -7,9 +7,9 @@
 namespace alloy::lsp {
 
 struct StandardName {
-  std::string_view path;  // "string.format"
+  std::string_view path;  // The dotted name, such as "string.format".
   std::string_view
-      signature;  // "string.format(format, values...) string"; for constants their type.
+      signature;  // Like "string.format(format, values...) string", or a constant's type.
   std::string_view doc;
 
   bool is_function() const { return signature.contains('('); }

@@ -11,7 +11,7 @@ namespace alloy::lsp {
 // The unit of positions in a line, on which client and server agree at the start.
 enum class PositionEncoding : uint8_t { utf16, utf8 };
 
-// Both from 0.
+// A position in a text. Line and character count from 0.
 struct Place {
   uint32_t line = 0;
   uint32_t character = 0;
@@ -19,14 +19,14 @@ struct Place {
   bool operator==(const Place&) const = default;
 };
 
-// Bytes of a text, the last one not included.
+// A range of bytes in a text; `end` is exclusive.
 struct Extent {
   uint32_t begin = 0;
   uint32_t end = 0;
 
   uint32_t size() const { return end - begin; }
   bool is_empty() const { return end == begin; }
-  // Tells whether a cursor at the offset touches it.
+  // Tells whether a cursor at the offset is inside the range or at its edge.
   bool touches(size_t offset) const { return begin <= offset && offset <= end; }
   std::string_view of(std::string_view text) const { return text.substr(begin, size()); }
 
@@ -47,7 +47,7 @@ class TextPlaces {
   // A long line can have many names, and counting from its start for each would be quadratic.
   struct Mark {
     uint32_t offset = 0;
-    uint32_t utf16_units = 0;  // They are counted from the start of the line.
+    uint32_t utf16_units = 0;  // Counted from the start of the line.
   };
 
   std::vector<uint32_t> line_starts_;

@@ -103,7 +103,7 @@ TextPointer Workspace::read(const std::string& path) {
   auto content = read_file(path);
   if (!content) return nullptr;
   TextPointer text = make_open_text(uri_of_path(path), std::nullopt, *std::move(content));
-  // Other files are read again when a message needs them, whose ceiling then covers them.
+  // Larger files aren't cached, but reread under the memory ceiling of the message that needs them.
   constexpr uintmax_t stored_bytes_max = 8 << 20;
   if (size <= stored_bytes_max) {
     for (; stored_bytes_ + size > stored_bytes_max; stored_.erase(stored_.begin()))

@@ -1,4 +1,4 @@
-// The texts of an editor in front of the files on disk, and which of them are one configuration.
+// Overlays an editor's texts on the files on disk, and groups them into configurations.
 #pragma once
 
 #include <filesystem>
@@ -13,7 +13,7 @@ namespace alloy::lsp {
 
 // The argument that `alloy run` would get: one file, or its folder.
 enum class ConfigurationRule : unsigned char {
-  // The folder if one of its files refers to what only another one has, else the file.
+  // Uses the folder if one of its files refers to a name that only another defines, else the file.
   automatic,
   file,
   folder,
@@ -21,7 +21,7 @@ enum class ConfigurationRule : unsigned char {
 
 // Texts that are run together.
 struct Configuration {
-  std::vector<TextPointer> texts;  // In the order of their paths.
+  std::vector<TextPointer> texts;  // The texts are sorted by path.
   std::string module_path;
 };
 
@@ -31,7 +31,7 @@ class Workspace {
 
   void open(TextPointer text);
   void close(std::string_view uri);
-  // Null if the editor doesn't show it.
+  // Returns null if the text isn't open in the editor.
   TextPointer find_open(std::string_view uri) const;
   const std::map<std::string, TextPointer, std::less<>>& all_open() const { return open_; }
 

@@ -1,4 +1,4 @@
-// A text whose parts lie in several places, in their order. Who can read it like that needs no
+// A text that is stored in several pieces, in order. Code that reads it piece by piece needs no
 // copy of the whole.
 #pragma once
 
@@ -31,7 +31,7 @@ class Pieces {
   auto begin() const { return pieces_.begin(); }
   auto end() const { return pieces_.end(); }
 
-  // The whole in one place, which is `memory` if there are several pieces.
+  // Returns the text in one piece. If there are several, they are copied into `memory`.
   std::string_view joined(std::string& memory) const {
     if (pieces_.empty()) return {};
     if (pieces_.size() == 1) return pieces_.front();

@@ -11,7 +11,7 @@ namespace alloy::net {
 // HMAC (RFC 2104) with SHA-256, as bytes.
 std::string hmac_sha256(std::string_view key, std::string_view text);
 
-// For protocols that insist on it; in lower-case hexadecimal.
+// Returns SHA-1 in lower-case hexadecimal. Use it only where a protocol requires it.
 std::string sha1_hex(std::string_view text);
 
 // Returns the hash as 32 bytes.

@@ -12,18 +12,18 @@
 namespace alloy::net {
 
 struct Url {
-  std::string scheme;  // Lower case.
+  std::string scheme;  // The scheme is in lower case.
   std::string opaque;  // The part after the scheme if it doesn't begin with "/" ("mailto:x").
   bool has_user = false;
-  std::string user;  // Unescaped.
+  std::string user;  // The user name, unescaped.
   std::optional<std::string> password;
   std::string host;         // With the port, as given: "example.com:80", "[::1]:80".
   bool omits_host = false;  // "scheme:/path", without the slashes of an authority.
-  std::string path;         // Unescaped.
-  std::string raw_path;     // As it was spelled, where that differs from the default escaping.
+  std::string path;         // The path, unescaped.
+  std::string raw_path;     // The path as written, if that differs from the default escaping.
   bool has_query = false;
-  std::string query;     // Still escaped.
-  std::string fragment;  // Unescaped.
+  std::string query;     // The query, still escaped.
+  std::string fragment;  // The fragment, unescaped.
 
   // The host without port and brackets, and the port ("" when none).
   std::string host_name() const;
@@ -35,7 +35,7 @@ struct Url {
   // Path and query, as a request line has them.
   std::string target() const;
   std::string to_string() const;
-  // The same with another text in place of the password, for messages.
+  // Like to_string(), but with the password replaced, for use in messages.
   std::string redacted(std::string_view instead = "xxxxx") const;
 };
 

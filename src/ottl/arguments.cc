@@ -1,4 +1,4 @@
-// Calls: arguments find their parameters, and literal ones are checked.
+// Matches the arguments of a call to its parameters, and checks the literal ones.
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -9,7 +9,7 @@
 namespace alloy::ottl {
 namespace {
 
-// The value to which a function is applied that is passed by its name.
+// Evaluates to the argument of a function that was passed by name to another function.
 class AppliedArgument final : public Expression {
  public:
   Result<Value> evaluate(Context& context) const override { return context.argument; }

@@ -148,7 +148,7 @@ class Comparison final : public Expression {
   char operation_;
   ExpressionPointer left_;
   ExpressionPointer right_;
-  const Value* known_right_;  // Null unless the statement itself says it. Owned by right_.
+  const Value* known_right_;  // Null unless the right side is a constant. right_ owns it.
 };
 
 Result<bool> truth_of(const Expression& condition, Context& context) {
@@ -159,7 +159,7 @@ Result<bool> truth_of(const Expression& condition, Context& context) {
   return value.any().as_boolean();
 }
 
-// and, or: from left to right, only as far as needed.
+// Evaluates `and` and `or` from left to right, and stops once the result is known.
 class Junction final : public Expression {
  public:
   Junction(bool decisive, std::vector<ExpressionPointer> parts)
@@ -365,7 +365,7 @@ Result<ExpressionPointer> compile_condition(const Node& node, const Environment&
     if (const Value* known = parts[0]->constant()) return make_boolean(!known->any().as_boolean());
     return std::make_unique<Truth>(Truth::As::opposite, std::move(parts[0]));
   }
-  // A literal that decides does so before anything is evaluated, and might fail.
+  // A literal operand that decides the result keeps the others from running and perhaps failing.
   if (is_decided) return make_boolean(decisive);
   return std::make_unique<Junction>(decisive, std::move(parts));
 }

@@ -1,4 +1,4 @@
-// From the grammar's tree to expressions that run.
+// Compiles OTTL's syntax tree into expressions that can be evaluated.
 #pragma once
 
 #include "ottl/expression.h"
@@ -26,7 +26,7 @@ struct Environment {
 };
 
 Result<ExpressionPointer> compile_value(const Node& node, const Environment& environment);
-// Its value is a bool, unless it fails.
+// Compiles a condition, which evaluates to a bool or fails.
 Result<ExpressionPointer> compile_condition(const Node& node, const Environment& environment);
 Result<std::unique_ptr<Call>> compile_call(const Node& node, const Environment& environment);
 

@@ -25,7 +25,7 @@ enum class Level : uint8_t {
 };
 inline constexpr int level_count = 8;
 
-// "resource", "spanevent".
+// Returns the name of a context, such as "resource" or "spanevent".
 std::string_view name_of(Level level);
 // Also accepts "instrumentation_scope". Returns nothing for unknown names.
 std::optional<Level> level_named(std::string_view name);
@@ -64,13 +64,13 @@ struct Context {
   Clock& clock;
   const otlp::ClientContext* client = nullptr;
 
-  // Null where the level has none.
+  // Each of these pointers is null if the context has no such message.
   const otlp::Lazy<otlp::Resource>* resource = nullptr;
   const otlp::Lazy<otlp::Scope>* scope = nullptr;
   const otlp::Lazy<otlp::Span>* span = nullptr;
   const otlp::Lazy<otlp::SpanEvent>* event = nullptr;
   int64_t event_index = 0;
-  // The metric by its place, for statements may add others behind it.
+  // The metric is held by index, because statements may append other metrics.
   const otlp::Lazy<otlp::ScopeItems<otlp::Metric>>* scope_metrics = nullptr;
   uint32_t metric_index = 0;
   otlp::AnyPoint point;
@@ -79,9 +79,9 @@ struct Context {
   SchemaUrl resource_schema_url;
   SchemaUrl scope_schema_url;
 
-  // For what statements remember of this item.
+  // OTTL's `cache`, in which statements store values for this item.
   Attributes cache;
-  // The value to which a function is applied that another function got by its name.
+  // The argument of a function that was passed by name to another function.
   Value argument;
   // Only set while a group of many statements runs.
   KeyIndex* keys = nullptr;

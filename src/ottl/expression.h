@@ -25,13 +25,13 @@ class Expression {
 
   // Values may borrow from the expression, the telemetry and the scratch memory.
   virtual Result<Value> evaluate(Context& context) const = 0;
-  // Its value, if the text itself says it.
+  // Returns the value if the expression is a constant, or else null.
   virtual const Value* constant() const { return nullptr; }
   // The elements of a list that is written out.
   virtual const std::vector<ExpressionPointer>* elements() const { return nullptr; }
 };
 
-// A path with its keys: what editors change.
+// A path with its keys, such as attributes["a"]. Editors change the value that it names.
 class Path final : public Expression {
  public:
   Path(const Field& field, std::vector<ExpressionPointer> keys);

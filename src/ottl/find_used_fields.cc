@@ -70,7 +70,7 @@ class Search {
   }
 
  private:
-  // The key of the attribute that a path leads to; null if it is not only one.
+  // Returns the attribute key of a path, or null unless that is a string literal.
   static const std::string* key_of(const Node& path) {
     const bool has_key = !path.children.empty() && path.children[0].kind == Node::Kind::text;
     return has_key ? &path.children[0].text : nullptr;
@@ -106,11 +106,11 @@ class Search {
     if (function != nullptr && function->name == "IsRootSpan") {
       return used_.add(&Span::parent_span_id);
     }
-    // Functions for some levels only take what they need from the item itself.
+    // A function that is limited to some contexts reads the item directly, so it may use any field.
     are_all_used_ |= function == nullptr || function->levels != every_level;
     if (are_all_used_) return;
     size_t next = 0;
-    // An editor changes its first argument, unless they have names.
+    // An editor changes its first argument, unless the arguments are passed by name.
     if (function->is_editor() && call.children[0].kind == Node::Kind::path) {
       const Node& target = call.children[0];
       const std::string* key = key_of(target);

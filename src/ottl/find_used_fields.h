@@ -10,7 +10,7 @@
 
 namespace alloy::ottl {
 
-// Nothing if it can be all of them. What is given has been compiled for the level.
+// Returns nothing if all fields may be used. The input must have been compiled for `level`.
 std::optional<otlp::UsedFields> find_used_fields(Level level, std::span<const Statement> statements,
                                                  std::span<const Node> conditions);
 

@@ -67,7 +67,7 @@ class Formatter {
     }
   }
 
-  // [2]: the argument that comes next.
+  // Reads an index such as [2], which selects the next argument.
   void read_index() {
     if (peek() != '[') return;
     const size_t end = rest_.find(']');
@@ -81,7 +81,7 @@ class Formatter {
     rest_.remove_prefix(end == std::string_view::npos ? 1 : end + 1);
   }
 
-  // Digits or a star; false if there are none.
+  // Reads a width or precision, as digits or a star. Returns false if there is none.
   bool read_number(int& into, bool& is_bad) {
     read_index();
     if (take('*')) {
@@ -145,7 +145,7 @@ class Formatter {
     if (value.is(AnyKind::map)) return "map[string]interface {}";
     return type_name(value);
   }
-  // int64=5
+  // Appends a value with its type, such as int64=5.
   void append_typed(const Value& value, const FormatFlags& flags) {
     if (value.is_nil()) {
       out_ += "<nil>";

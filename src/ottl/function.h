@@ -36,7 +36,7 @@ enum class Dialect : uint8_t {
   values,      // Expressions of otelcol.connector.signaltometrics.
 };
 
-// Levels as bits.
+// A set of levels is a bit mask.
 inline constexpr uint8_t every_level = 0xff;
 template <class... Levels>
 constexpr uint8_t only(Levels... levels) {
@@ -60,7 +60,7 @@ struct Function {
 
 const Function* find_function(std::string_view name, Level level, Dialect dialect);
 
-// One table a subject, see the files *_functions.cc.
+// Each subject has one table of functions, see the files *_functions.cc.
 std::vector<std::span<const Function>> all_functions();
 std::span<const Function> map_editors();
 std::span<const Function> text_editors();
@@ -79,7 +79,7 @@ std::span<const Function> network_functions();
 std::span<const Function> xml_functions();
 
 struct Argument {
-  ExpressionPointer expression;                     // Null: not given.
+  ExpressionPointer expression;                     // Null if the argument was omitted.
   std::shared_ptr<const SearchExpression> pattern;  // Only set if the pattern is a literal.
   ExpressionPointer function;
   bool is_pattern_from_data = false;
@@ -103,11 +103,11 @@ class Call final : public Expression {
     return static_cast<const Path&>(*arguments_[index].expression);
   }
 
-  // Each fails for a value of another type.
+  // These getters evaluate an argument, and fail if it has another type.
   Result<std::string_view> text(size_t index, Context& context) const;
   Result<int64_t> integer(size_t index, Context& context) const;
   Result<double> real(size_t index, Context& context) const;
-  // The result of Double(): a number or nil.
+  // Converts an argument as Double() does, to a number or nil.
   Result<Value> as_real(size_t index, Context& context) const;
   Result<bool> boolean(size_t index, Context& context) const;
   Result<Attributes*> map(size_t index, Context& context) const;
@@ -134,7 +134,7 @@ class Call final : public Expression {
   bool literal_boolean(size_t index, bool otherwise = false) const;
   std::vector<std::string_view> literal_texts(size_t index) const;
   std::vector<double> literal_reals(size_t index) const;
-  // The text of an argument of any kind, if it is written out.
+  // Returns the text of an argument of any kind if it is a string literal.
   std::optional<std::string_view> constant_text(size_t index) const;
   std::optional<double> constant_number(size_t index) const;
   // Tells whether the value is known before anything runs.

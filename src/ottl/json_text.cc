@@ -20,7 +20,7 @@ bool is_in_number(char c) {
   return (c >= '0' && c <= '9') || c == '.' || c == 'e' || c == 'E' || c == '+' || c == '-';
 }
 
-// Its steps return false after refuse(), because a Result for each value would double the time.
+// The methods return false after refuse(), because a Result per value would double the time.
 class Reader {
  public:
   Reader(std::string_view text, Scratch& scratch)
@@ -129,7 +129,7 @@ class Reader {
     double value = 0;
     const auto [stopped, failure] = std::from_chars(next_, end, value);
     if (failure == std::errc::result_out_of_range) {
-      // Too small is zero, too large an error.
+      // A number that underflows becomes zero; one that overflows is an error.
       value = std::strtod(std::string(written).c_str(), nullptr);
       if (std::isinf(value)) return refuse("the number is too large");
     }
@@ -199,11 +199,11 @@ class Reader {
     return true;
   }
 
-  const std::string_view text_;  // The caller owns it.
+  const std::string_view text_;  // The caller owns the text.
   const char* next_;
   const char* const end_;
-  std::string_view refusal_;                  // It is a literal.
-  otlp::RequestBudget values_{text_.size()};  // Each takes far more memory than its text.
+  std::string_view refusal_;                  // Points to a string literal.
+  otlp::RequestBudget values_{text_.size()};  // A value takes far more memory than its text.
   Scratch& scratch_;
   double integer_min_ = HUGE_VAL;  // Smaller integers become floats.
 };

@@ -22,7 +22,8 @@ class KeyIndex {
   }
 
  private:
-  static constexpr size_t plain_searches_max = 32;  // A table costs about as much as these.
+  // A table costs about this many linear searches.
+  static constexpr size_t plain_searches_max = 32;
 
   std::map<const otlp::Attributes*, otlp::AttributesFiller> tables_;
   size_t searches_ = 0;

@@ -6,7 +6,7 @@
 
 namespace alloy::ottl {
 
-// The message of a type that the context is in.
+// Returns the context's current message of the given type.
 template <class Message>
 const otlp::Lazy<Message>& message(Context& context);
 template <>
@@ -80,7 +80,7 @@ constexpr Field integer_field(std::string_view name) {
       }};
 }
 
-// The same nanoseconds as a time.
+// A field that presents a member with Unix nanoseconds as a time.
 template <auto member>
 constexpr Field time_field(std::string_view name) {
   return {.name = name,
@@ -125,7 +125,7 @@ constexpr Field id_field(std::string_view name) {
           }};
 }
 
-// An id as hexadecimal digits; none at all is one of zeros.
+// A field that presents an id in hexadecimal. A missing id reads as zeros.
 template <auto member, ValueKind kind>
 constexpr Field id_text_field(std::string_view name) {
   return {.name = name,

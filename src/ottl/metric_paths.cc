@@ -23,7 +23,8 @@ constexpr Field type_field = {
         [](Context& c) {
           return Value::integer(static_cast<int64_t>(otlp::type_of(c.metric().read())));
         },
-    // Editors such as convert_gauge_to_sum change it. This does nothing, as in Grafana Alloy.
+    // Setting the type does nothing, as in Grafana Alloy. convert_gauge_to_sum and the like change
+    // it.
     .set = [](Context&, const Value&) -> Result<> { return {}; }};
 
 constexpr Field temporality_field = {
@@ -73,7 +74,7 @@ constexpr Field data_points_field = {
           });
           return found;
         },
-    // No statement can name those of another metric.
+    // No statement can name the data points of another metric.
     .set = [](Context& c, const Value& value) -> Result<> {
       const void* own = nullptr;
       otlp::visit_data(c.metric().read(), [&](const auto& data) { own = &data; });
@@ -107,7 +108,7 @@ Value client_metadata_of(Context& context, std::string_view name) {
   return values ? Value(texts_of(*values, context.scratch)) : Value();
 }
 
-// Only of a client that spoke gRPC.
+// Tells whether the client sent the telemetry over gRPC.
 bool is_grpc(const Context& context) {
   const auto* type = context.client ? context.client->find("content-type") : nullptr;
   return type != nullptr && !type->empty() && type->front().starts_with("application/grpc");

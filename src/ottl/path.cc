@@ -77,8 +77,7 @@ Result<> check_way(const AnyValue* container, std::span<const Value> keys) {
   return {};
 }
 
-// The place is empty before the value is copied: what contains the place itself is copied without
-// it.
+// The destination is emptied first, so a value that contains the destination is copied without it.
 void assign(AnyValue& place, const AnyValue& value, Scratch& scratch) {
   if (value.is(AnyKind::map)) {
     if (place.is(AnyKind::map) && &place.as_map() == &value.as_map()) return;
@@ -188,7 +187,7 @@ Result<> Path::set(Context& context, const Value& value) const {
     return field_.set_key(context, name, value);
   }
   if (!value.is(ValueKind::any)) {
-    // As in Grafana Alloy, a time or an id gives a new key an empty value, and replaces none.
+    // As in Grafana Alloy, a time or an id sets a new key to empty, and fails for an existing one.
     if (const auto present = evaluate(context); present && present->is_nil())
       return set_keyed(context, AnyValue());
     return fail(fmt::format("a {} is no value of telemetry", type_name(value)));

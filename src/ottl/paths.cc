@@ -15,7 +15,7 @@ std::unexpected<Error> wrong_path_type(std::string_view expected, const Value& v
   return fail(fmt::format("expects {} but got {}", expected, type_name(value)));
 }
 
-// "SEVERITY_NUMBER_WARN2": the four steps of each of six names.
+// Parses the end of a name such as SEVERITY_NUMBER_WARN2. Each of six severities has four steps.
 std::optional<int64_t> severity_number(std::string_view name) {
   static constexpr std::string_view names[] = {"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"};
   if (name == "UNSPECIFIED") return 0;

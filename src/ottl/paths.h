@@ -18,7 +18,7 @@ struct Field {
   // around it then counts as changed. If both are null, the path accepts no keys.
   Attributes* (*edit_map)(Context& context) = nullptr;
   AnyValue* (*edit_value)(Context& context) = nullptr;
-  // For the few that look up a text key in their own way.
+  // These are set for the few paths that look up a string key in their own way.
   Value (*get_key)(Context& context, std::string_view key) = nullptr;
   Result<> (*set_key)(Context& context, std::string_view key, const Value& value) = nullptr;
 };
@@ -30,7 +30,7 @@ std::span<const Field> collector_fields();
 // The number of an enumerator that the level knows.
 std::optional<int64_t> enumerator(Level level, std::string_view name);
 
-// Tables of single contexts, for fields_of().
+// These return the fields of one context each, for fields_of().
 std::span<const Field> resource_fields();
 std::span<const Field> scope_fields();
 std::span<const Field> log_fields();
@@ -47,7 +47,7 @@ Result<double> expect_real(const Value& value);
 Result<bool> expect_boolean(const Value& value);
 Result<const Attributes*> expect_map(const Value& value);
 Result<const AnyArray*> expect_list(const Value& value);
-Result<int64_t> expect_time(const Value& value);  // In Unix nanoseconds.
+Result<int64_t> expect_time(const Value& value);  // Returns Unix nanoseconds.
 Result<std::string_view> expect_id(const Value& value, ValueKind kind);
 
 }  // namespace alloy::ottl

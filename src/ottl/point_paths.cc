@@ -188,7 +188,7 @@ Result<List<T>> numbers_of(const Value& value, Scratch& scratch) {
   return numbers;
 }
 
-// A list of numbers in a point of one kind.
+// A field for a list of numbers that only one kind of data point has.
 template <auto member>
 constexpr Field numbers_field(std::string_view name) {
   using Point = MemberOf<decltype(member)>::Message;
@@ -303,7 +303,7 @@ constexpr Field exemplars_field = {
             }
           });
         },
-    // From another point only, which no statement can name.
+    // Exemplars could only be copied from another point, which no statement can name.
     .set = [](Context&, const Value&) -> Result<> { return fail("exemplars can't be set"); }};
 
 constexpr Field quantiles_field = {

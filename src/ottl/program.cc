@@ -207,7 +207,7 @@ Result<> Group::run_statements(Context& context, ErrorMode mode, Tally& tally) c
       context.keys = keys;
       if (!done) {
         holds = std::unexpected(done.error());
-      } else if (done->is_nil()) {  // Otherwise it says that nothing has changed.
+      } else if (done->is_nil()) {  // An editor returns a value only if it changed nothing.
         ++counts[i].changed;
       }
     }

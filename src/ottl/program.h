@@ -16,9 +16,9 @@ namespace alloy::ottl {
 
 // This decides what happens if a statement fails.
 enum class ErrorMode : uint8_t {
-  propagate,  // Ends everything: the sender gets the error.
-  ignore,     // Is logged; the next one runs.
-  silent,     // Only the next one runs.
+  propagate,  // Processing stops, and the sender gets the error.
+  ignore,     // The error is logged, and the next statement runs.
+  silent,     // The next statement runs, and nothing is logged.
 };
 constexpr auto enum_names(ErrorMode) {
   return std::array{EnumName{ErrorMode::propagate, "propagate"},
@@ -47,13 +47,13 @@ class Tally {
     uint64_t failed = 0;
   };
 
-  // In the end logs what failed, and adds to the totals of the groups, which must still be there.
+  // The destructor logs the failures and adds to the groups' totals, so the groups must outlive it.
   explicit Tally(const Logger& logger) : logger_(logger) {}
   ~Tally();
   Tally(const Tally&) = delete;
   Tally& operator=(const Tally&) = delete;
 
-  // Returns the error if it ends everything.
+  // Records a failure, and returns the error if the mode is `propagate`.
   Result<> add(std::string_view statement, Error error, ErrorMode mode);
   // The conditions come first, then the statements. Valid as long as the group and this object.
   std::span<Count> counts_of(const Group& group);
@@ -94,31 +94,31 @@ struct StatementError {
 
 class Group {
  public:
-  // All errors at once, joined by "; "; one of syntax hides the others.
+  // Fails with all errors joined by "; ". A syntax error hides the others.
   static Result<Group> compile(const Source& source);
-  // The same errors, each with its place. If there are none, the warnings.
+  // Returns the errors of compile() with their positions, or the warnings if there are none.
   static std::vector<StatementError> find_errors(const Source& source);
 
   Level level() const { return level_; }
-  // The fields of its items that it reads or changes, for Telemetry::visit(). Null if it can be
-  // all.
+  // Returns the fields that the group reads or changes, for Telemetry::visit(). Null means that it
+  // may use all.
   const otlp::UsedFields* used_fields() const { return used_fields_ ? &*used_fields_ : nullptr; }
   // Tells whether any of the conditions is true, or whether there are none.
   Result<bool> holds(Context& context, ErrorMode mode, Tally& tally) const;
   size_t size() const { return conditions_.size() + statements_.size(); }
-  // The statements, if any of the conditions holds.
+  // Runs the statements if any of the conditions holds.
   Result<> run(Context& context, ErrorMode mode, Tally& tally) const;
 
   // A condition or statement and how often it applied and failed since it was compiled.
   struct Total {
     std::string_view text;  // Points into the group.
     uint64_t applied = 0;
-    std::optional<uint64_t> changed;  // Of a statement: how often it found something to change.
+    std::optional<uint64_t> changed;  // How often a statement changed something.
     uint64_t failed = 0;
   };
-  // Conditions first.
+  // Returns the totals of the conditions, then those of the statements.
   std::vector<Total> totals() const;
-  // From any thread.
+  // This function is thread-safe.
   void add_to_totals(std::span<const Tally::Count> counts) const;
   // Warnings are errors that don't keep a configuration from loading. From any thread.
   void log_warnings_once(const Logger& logger) const;
@@ -131,12 +131,12 @@ class Group {
   };
   struct Compiled {
     std::string text;
-    ExpressionPointer editor;  // Null for conditions.
+    ExpressionPointer editor;  // Null if this is a condition and not a statement.
     ExpressionPointer condition;
     bool is_set = false;
   };
 
-  // Fails without errors if it is the whole that is wrong.
+  // Fails with `errors` empty if the problem is in the source as a whole, not in one text.
   static Result<Group> compile(const Source& source, std::vector<StatementError>& errors);
   Result<> run_statements(Context& context, ErrorMode mode, Tally& tally) const;
 

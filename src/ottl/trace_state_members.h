@@ -11,7 +11,7 @@ namespace alloy::ottl {
 
 class TraceStateMembers {
  public:
-  // Nothing if any member is invalid, if one comes twice, or if there are too many.
+  // Returns nothing if a member is invalid or repeated, or if there are too many.
   static std::optional<TraceStateMembers> parse(std::string_view state);
 
   // Returns an empty text for a member that is not there.

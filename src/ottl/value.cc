@@ -214,7 +214,7 @@ bool compare(char operation, const Value& left, const Value& right) {
     case ValueKind::any:
       break;
     default: {
-      // Ids have no order.
+      // Ids can only be compared for equality.
       const bool is_same = left.id_bytes() == right.id_bytes();
       return operation == '=' ? is_same : operation == '!' && !is_same;
     }

@@ -20,7 +20,7 @@ using otlp::Attributes;
 
 // A point in time and how it is to be shown.
 struct Moment {
-  int64_t seconds = 0;  // Unix
+  int64_t seconds = 0;  // Seconds since the Unix epoch.
   int32_t nanoseconds = 0;
   int32_t offset = 0;              // Seconds east of UTC, if there is no zone.
   const TimeZone* zone = nullptr;  // Points to a zone that stays loaded.
@@ -72,7 +72,7 @@ class Value {
     made.any_ = AnyValue::integer(nanoseconds);
     return made;
   }
-  // `kind` is trace_id, span_id or profile_id. No id at all is one of zeros.
+  // `kind` is trace_id, span_id or profile_id. Empty `bytes` give an id of all zeros.
   static Value id(ValueKind kind, std::string_view bytes);
   // `object` is what the kind says: a Messages<SpanEvent>, a Lazy<Status> and so on; `size` is what
   // Len() says of it, -1 if it has none.
@@ -91,7 +91,7 @@ class Value {
   bool is_number() const { return is(AnyKind::integer) || is(AnyKind::real); }
   bool is_id() const { return kind_ >= ValueKind::trace_id && kind_ <= ValueKind::profile_id; }
 
-  // Only for a value of the kind.
+  // Each of these accessors is only valid for a value of the matching kind.
   const AnyValue& any() const { return any_; }
   const Moment& moment() const { return moment_; }
   int64_t as_duration() const { return any_.as_integer(); }
@@ -118,15 +118,15 @@ std::string_view type_name(const Value& value);
 
 // Converts a value as String() and similar functions do; nil becomes "<nil>".
 std::string to_text(const Value& value);
-// The same without making a text that is there already.
+// This overload doesn't copy a value that is already a text.
 std::string_view to_text(const Value& value, Scratch& scratch);
 
-// `operation` as in Node. Values of two types are only unequal; numbers are compared as numbers.
+// `operation` is encoded as in Node. Values of different types are unequal, except numbers.
 bool compare(char operation, const Value& left, const Value& right);
-// + - * / over numbers, times and durations.
+// Applies + - * or / to numbers, times and durations.
 Result<Value> calculate(char operation, const Value& left, const Value& right);
 
-// Nothing for another length than twice `size`, or other letters.
+// Decodes `size` bytes from hex. Fails for a wrong length or other characters.
 Result<std::string> bytes_of_hex(std::string_view hex, size_t size);
 
 }  // namespace alloy::ottl

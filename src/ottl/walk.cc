@@ -35,10 +35,11 @@ class Walk {
   }
 
  private:
-  // Judges the elements of a list one by one, and takes out what goes. The list may grow meanwhile.
+  // Judges a list's elements one by one, and removes the rejected ones. The list may grow
+  // meanwhile.
   template <class Parent, class T, class Judge>
   Result<> sift(const Lazy<Parent>& parent, Messages<T> Parent::* member, const Judge& judge) {
-    std::vector<bool> removed;  // It ends with the last one that goes, so it is mostly empty.
+    std::vector<bool> removed;  // Only reaches to the last removed element, so it is mostly empty.
     // A statement that copies each metric also copies the copies.
     const size_t size_max = size_t{(parent.read().*member).size()} * 20 + 10'000;
     for (uint32_t i = 0; i < (parent.read().*member).size(); ++i) {
@@ -66,7 +67,7 @@ class Walk {
     context_.cache = {};
     return visit_(context_);
   }
-  // Shows the visit only a part of the item, where it has said which it needs.
+  // If the visitor has declared which fields it uses, only those are decoded.
   template <class Item>
   Result<Verdict> visit_item(const Lazy<Item>& item, const Lazy<Item>*& shown,
                              std::optional<PartialMessage<Item>>& part) {
@@ -109,7 +110,7 @@ class Walk {
   Result<Verdict> in_item_if_due(const Lazy<Item>& item, uint32_t index) {
     if (progress_ == nullptr) return in_item(item, index);
     if (items_seen_++ < progress_->items_done) {
-      time_ = {};  // An earlier walk has had the time for this item.
+      time_ = {};  // The time for this item was spent in an earlier walk.
       return Verdict::keep;
     }
     progress_->has_more = progress_->scratch_bytes > progress_->scratch_bytes_max;
@@ -139,7 +140,7 @@ class Walk {
   Result<Verdict> in_item(const Lazy<Metric>&, uint32_t index) {
     context_.metric_index = index;
     if (level_ == Level::metric) return visit_item();
-    // Statements may add metrics: the place of this one changes, its content doesn't.
+    // Statements may add metrics, which moves this metric's handle but not its content.
     const Metric& metric = context_.metric().read();
     Result<> result;
     bool is_empty = true;
@@ -175,7 +176,7 @@ class Walk {
   WalkTime time_;
   std::optional<PartialMessage<Span>> part_of_span_;
   std::optional<PartialMessage<LogRecord>> part_of_log_;
-  // Encoded, for the item that was visited last, if a part of it has changed.
+  // The new encoding of the item visited last, if a partly decoded field has changed.
   std::optional<std::string_view> replacement_;
 };
 

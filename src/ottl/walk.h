@@ -18,7 +18,7 @@ enum class Hollow : uint8_t { keep, remove };
 // whole spans, metrics and log records count, because statements can't remove or reorder those.
 struct Progress {
   size_t items_done = 0;
-  size_t scratch_bytes = 0;  // The visits have taken this much.
+  size_t scratch_bytes = 0;  // The scratch memory that the visits have used.
   size_t scratch_bytes_max = SIZE_MAX;
   bool has_more = false;
 };

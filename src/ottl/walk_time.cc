@@ -10,7 +10,7 @@ constexpr Duration time_per_walk = 1s;
 constexpr Duration time_per_item = 20us;
 constexpr Duration time_per_byte = 2us;
 constexpr Duration time_per_statement = 5us;
-// Fresh memory is slow to fill on some machines, and has a limit of its own.
+// Filling fresh memory is slow on some machines. Its amount is limited separately.
 constexpr Duration time_per_scratch_byte = 100ns;
 // The CPU time costs a system call, which most walks are too short to need.
 constexpr Duration reading_interval = 50ms;

@@ -38,7 +38,7 @@ Result<> visit_waiting(FileSystem& files, const std::string& folder,
     if (!first_in_file) continue;
     const std::string path = folder + "/" + name;
     auto file = files.open(path, OpenMode::read_only);
-    if (!file && files.is_missing(path)) continue;  // Its readers have just finished it.
+    if (!file && files.is_missing(path)) continue;  // The segment was just finished and deleted.
     TRY(const auto segment, std::move(file));
     TRY(const uint64_t size, segment->size());
     for (uint64_t offset = 0;;) {
@@ -60,7 +60,8 @@ Result<> visit_waiting(FileSystem& files, const std::string& folder,
 bool is_queue_file_name(std::string_view name) {
   return parse_segment_file_name(name) || CursorFile::is_file_name(name) ||
          OpenBatch::is_file_name(name) || name == end_file_name ||
-         // These only describe queues: what was finished, where a queue is, the order of endpoints.
+         // These files hold only metadata: finished records, a queue's location, the endpoints'
+         // order.
          name.ends_with(".finished") || name.ends_with(".storage") || name == "endpoints" ||
          name == "spare" || name.ends_with(".in-hand") || name.ends_with(".withheld") ||
          name.ends_with(".direct") || name == "parked";

@@ -245,7 +245,7 @@ void Log::count_dropped(ReaderState& reader, const Cursor& lost, DropReason reas
                                                                   {"reason", name_of(reason)},
                                                                   {"records", lost.sequence},
                                                                   {"items", lost.counted[0]}});
-    reader.appended->notify();  // Its sender counts the loss at once.
+    reader.appended->notify();  // Wake the sender, so that it counts the loss at once.
   }
   settle(reader);
 }
@@ -356,7 +356,7 @@ void Log::rename_reader(const std::string& from, const std::string& to) {
   store_cursor(*state);
   (void)options_.files->remove(path_of(CursorFile::file_name(from)));
   replace_withheld(from, {});
-  if (!state->stored) store_cursor(*state);  // On a full disk, there is room only now.
+  if (!state->stored) store_cursor(*state);  // Removing the old file has made room on a full disk.
 }
 
 void Log::remove_reader(const std::string& key) {
@@ -404,7 +404,7 @@ void Log::tidy() {
   use_folder_if_new();
   replace_lost_files();
   flush_memory();
-  // A queue that stands still changes nothing on disk.
+  // An idle queue must not write to disk, so the end is only stored if it is out of date.
   const auto stored = CursorFile::load(*options_.files, path_of(end_file_name));
   if (!end_file_ || !memory_.empty() || !stored ||
       stored->cursor != Cursor{next_sequence_, counted_})

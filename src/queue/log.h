@@ -44,7 +44,7 @@ inline constexpr size_t drop_reasons = 4;
 std::string_view name_of(DropReason reason);
 
 struct ReaderStats {
-  Counts pending = {};  // Appended and not yet acknowledged.
+  Counts pending = {};  // The items that are appended but not yet acknowledged.
   uint64_t records_pending = 0;
   uint64_t position = 0;  // The sequence of the oldest record that it hasn't finished.
   std::array<Counts, drop_reasons> dropped = {};
@@ -213,7 +213,7 @@ class Log : public std::enable_shared_from_this<Log> {
     std::shared_ptr<const RecordOffsets> moved = nullptr;
   };
   struct UnwrittenRecord {
-    Record record;  // If it is borrowed, `shared` has no `memory`.
+    Record record;  // A borrowed record has no `memory` for its `shared` part.
     std::vector<std::unique_ptr<RecordOwner>> kept = {};
 
     uint64_t sequence() const { return record.header.sequence; }
@@ -308,13 +308,13 @@ class Log : public std::enable_shared_from_this<Log> {
 
   const Options options_;
   std::atomic<bool> has_released_ = false;
-  std::atomic<bool> is_synced_ = false;  // It only changes under the lock.
+  std::atomic<bool> is_synced_ = false;  // Only changed while `mutex_` is held.
   mutable Mutex mutex_;                  // Also guards the states of readers.
   std::deque<Segment> segments_ GUARDED_BY(mutex_);
   // The last segment, while records are appended to it.
   std::unique_ptr<File> current_ GUARDED_BY(mutex_);
   std::deque<UnwrittenRecord> memory_ GUARDED_BY(mutex_);
-  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // It excludes borrowed and shared records.
+  uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // Excludes borrowed and shared records.
   // The number of unfinished shared records in memory.
   size_t shared_records_ GUARDED_BY(mutex_) = 0;
   // A shared record that the only reader gets next.
@@ -332,7 +332,7 @@ class Log : public std::enable_shared_from_this<Log> {
   // The sequence number after the last record that was dropped because the memory buffer was full.
   uint64_t disk_hole_end_ GUARDED_BY(mutex_) = 0;
   std::map<std::string, std::shared_ptr<ReaderState>> readers_ GUARDED_BY(mutex_);
-  std::map<std::string, std::vector<Withheld>> withheld_ GUARDED_BY(mutex_);  // For each reader.
+  std::map<std::string, std::vector<Withheld>> withheld_ GUARDED_BY(mutex_);  // Keyed by reader.
   bool has_spare_ GUARDED_BY(mutex_) = false;  // A file that a later segment may use again.
   // The names of the cursor files that could not be read.
   std::set<std::string> lost_cursors_ GUARDED_BY(mutex_);

@@ -117,7 +117,7 @@ void Log::recover_segment(const std::string& name, uint64_t named_sequence) {
     options_.logger.error("cannot read a queue segment",
                           {{"file", path}, {"err", summary.error()}});
     ++stats_.damages;
-    next_sequence_ = std::max(next_sequence_, named_sequence + 1);  // Don't reuse its file name.
+    next_sequence_ = std::max(next_sequence_, named_sequence + 1);  // Never reuse this file name.
     return;
   }
   if (!summary->header) ++stats_.damages;

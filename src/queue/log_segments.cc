@@ -77,7 +77,7 @@ Result<> Log::sync() {
   const uint64_t end = written_end();
   lock.unlock();
   for (const std::string& path : paths) {
-    // A file that is gone had nothing unfinished.
+    // A segment file that was deleted meanwhile had no unfinished records, and needs no sync.
     if (const auto file = options_.files->open(path, OpenMode::read_write)) TRY((*file)->sync());
   }
   auto synced = options_.files->sync_folder(options_.folder);
@@ -301,7 +301,7 @@ Result<> Log::compact(Segment& segment) {
       TRY(payload, read_payload(*file, *found));
       moved[header.sequence] = size;
     }
-    if (!payload) continue;  // Its reader counts it as damaged.
+    if (!payload) continue;  // The reader will count the record as damaged.
     const auto bytes = encode_record_header(header);
     const std::string_view parts[] = {{bytes.data(), bytes.size()}, *payload};
     TRY(copy->write_at(size, parts));

@@ -55,7 +55,7 @@ Result<> Log::write_withheld(const std::string& key, const std::string& folder) 
 
 Result<> Log::recover_withheld(const std::string& key) {
   TRY(auto withheld, load_withheld(*options_.files, path_of(withheld_file_name(key))));
-  // New records get the numbers of those that went with a loss of power, and are for everybody.
+  // New records reuse the numbers of those lost in a power failure, and must not be withheld.
   bool is_changed = false;
   for (Withheld& each : withheld) {
     if (each.until.sequence <= next_sequence_) continue;

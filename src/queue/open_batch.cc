@@ -14,7 +14,7 @@
 namespace alloy::queue {
 namespace {
 
-constexpr uint64_t batch_magic = 0x3168637461426f41;  // "AoBatch1"
+constexpr uint64_t batch_magic = 0x3168637461426f41;  // The bytes of "AoBatch1".
 constexpr std::string_view prefix = "open-";
 // The prefix of files whose batch is in the log's memory. These batches are older, and the prefix
 // sorts them before the others.
@@ -151,7 +151,7 @@ void OpenBatch::commit(size_t size, const RecordInfo& info) {
   info_ = info;
 }
 
-// One push can fill the batches of very many writers, whose pages all count as the program's.
+// One push can fill the batches of many writers, whose mapped pages all count as our memory.
 void OpenBatch::set_committed(size_t size) {
   constexpr size_t step_bytes = 128 << 10;
   if (std::exchange(committed_, size) / step_bytes == size / step_bytes) return;

@@ -104,7 +104,7 @@ using FinishBatch =
 struct BatchRecovery {
   size_t sealed = 0;    // Batches that went into the log.
   size_t unusable = 0;  // Batches that were given up.
-  Counts lost = {};     // The number of items in these files, according to their headers.
+  Counts lost = {};     // The items of the unusable batches, according to their headers.
 };
 // Seals all batches in the log's folder that an earlier process left, and removes their files.
 BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& logger,

@@ -27,7 +27,7 @@ class Progress {
   // Returns the number of unfinished records before this position, and of their items.
   Cursor unfinished_before(const Cursor& end) const;
 
-  // The reader has got the next record.
+  // Notes that the next record was handed to the reader.
   void hand_out(const RecordHeader& header);
   // Marks a record as finished. Returns false unless it was handed out and is unfinished.
   bool finish(uint64_t sequence);

@@ -23,7 +23,7 @@ Result<std::optional<Record>> Reader::next(uint64_t bytes_max) {
     auto record = read_at(*place, bytes_max);
     if (!record) {
       const bool is_missing = record.error().kind() == ErrorKind::not_found;
-      if (is_missing && !log_->has_lost(place->segment)) continue;  // It was just removed.
+      if (is_missing && !log_->has_lost(place->segment)) continue;  // The segment was just removed.
       // A file that is there but can't be opened isn't damaged: descriptors or rights may return.
       if (!is_missing && file_ == nullptr) return record;
       if (++failures_ < read_attempts_max) return record;

@@ -64,7 +64,7 @@ uint64_t checksum(std::string_view bytes);
 // Returns the checksum of the concatenated parts.
 uint64_t checksum(std::span<const std::string_view> parts);
 
-// The front of a segment file.
+// The header at the start of a segment file.
 struct SegmentHeader {
   uint64_t first_sequence = 0;
   int64_t created_at = 0;

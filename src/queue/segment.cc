@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view segment_suffix = ".segment";
 constexpr size_t name_digits = 16;
 constexpr size_t search_bytes = 64 << 10;
-// A signal waits for the end of a read, and a CrashNote needs one to see that memory runs out.
+// Reads are kept short, as they delay signals, which CrashNote needs to notice memory running out.
 constexpr size_t piece_bytes = 1 << 20;
 
 // Returns the number of bytes that it has read.
@@ -28,7 +28,7 @@ Result<size_t> read_in_pieces(File& file, uint64_t offset, std::span<char> out) 
   return done;
 }
 
-// It holds only a piece at a time, since a payload may not fit into the memory of this process.
+// Verifies the checksum piece by piece, since a payload may not fit into memory.
 Result<bool> has_whole_payload(File& file, const FoundRecord& record) {
   const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(XXH3_createState(),
                                                                        &XXH3_freeState);

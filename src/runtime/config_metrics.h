@@ -9,7 +9,7 @@
 namespace alloy::runtime {
 
 class ConfigMetrics {
-  MetricRegistry registry_;  // It must be declared before the references to its metrics.
+  MetricRegistry registry_;  // Must be declared before the references to its metrics.
 
  public:
   explicit ConfigMetrics(std::string cluster_name);

@@ -15,7 +15,7 @@ struct ConfigSource {
   std::vector<syntax::SourcePointer> files;
   // The value of the variable `module_path`: the folder of the files, as the user wrote it.
   std::string module_path;
-  std::string commit = {};  // It is only set for a Git repository.
+  std::string commit = {};  // Only set for a Git repository.
 
   // The number of bytes in all files.
   size_t size() const;

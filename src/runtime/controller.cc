@@ -213,7 +213,7 @@ Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force, TextOff
   next.texts = co_await settled_texts();
   next.gives_way_beyond = std::move(known);
   LoadResult loaded = co_await apply_or_keep(std::move(next));
-  if (has_given_way(loaded)) co_return loaded;  // They are tried again.
+  if (has_given_way(loaded)) co_return loaded;  // The offers will be tried again.
   offers.refuse_new(loaded ? "the block of its import can't be evaluated" : loaded.error().message);
   co_return loaded;
 }
@@ -251,7 +251,7 @@ Task<bool> Controller::State::load_offers() {
     if (!is_cut_short) is_cut_short = has_given_way(co_await decide_offers(in_force, known));
   }
   if (is_cut_short) co_return true;
-  // A module that is refused must not keep a revoked password valid. Other texts stay with it.
+  // A refused module must not keep a revoked password valid. Other texts wait for the module.
   std::erase_if(with_modules, [](const auto& each) {
     const auto open = each.second.node->open_offer();
     return !open || open->exports != each.second.exports;

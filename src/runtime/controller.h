@@ -36,14 +36,14 @@ class ConfiguredService {
   virtual const Schema* arguments() const = 0;
   // Fails if configure() would, as far as that is known without changing anything.
   virtual Result<> check(const void*) const { return {}; }
-  // Says what check() can't tell about these arguments, if anything.
+  // Describes what check() can't verify about these arguments, or returns an empty text.
   virtual std::string_view doubt_about(const void*) const { return {}; }
   // Returns the numbers of the ports that are free once configure() has had these arguments.
   virtual std::set<std::string> ports_freed_by(const void*) const { return {}; }
   // Applies new arguments, which differ from the last ones. Without a block it gets the defaults
   // (first load: always called once).
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
-  // Lets nobody in until the next configure(). Only a service whose block has guards needs it.
+  // Refuses all clients until the next configure(). Only services with access guards need it.
   enum class Except : unsigned char { nothing, reloads };
   virtual void refuse_clients(Except) {}
 };
@@ -57,7 +57,7 @@ struct ControllerOptions {
   std::span<const std::string_view> components_left_out = {};
   Executor& executor;
   Clock& clock = real_clock();
-  std::shared_ptr<LogSink> log_sink;  // The `logging` block configures it.
+  std::shared_ptr<LogSink> log_sink;  // Configured by the `logging` block.
   const Services& services;           // The services that components can use.
   std::vector<ConfiguredService*> configured_services;
   // Blocks that only the program's own configuration may have.
@@ -92,10 +92,10 @@ struct LoadFailure {
   Stage stage = Stage::reading;
   // The reason if reading failed, and otherwise the summary of the diagnostics.
   std::string message;
-  syntax::Diagnostics diagnostics;             // It is empty if reading failed.
+  syntax::Diagnostics diagnostics;             // Empty if reading failed.
   std::vector<syntax::SourcePointer> sources;  // For rendering the diagnostics.
   bool may_pass = false;                       // Trying again without a change may help.
-  bool has_given_way = false;                  // Only the controller sees such a failure.
+  bool has_given_way = false;                  // A trial was cut short. Never seen by callers.
 };
 
 using LoadResult = std::expected<void, LoadFailure>;
@@ -141,7 +141,8 @@ class Controller final : public ComponentDirectory {
   // Returns the numbers of the ports that the components listen on.
   std::set<std::string> ports() const;
   const ControllerOptions& options() const;
-  // Grows when a text or a module changes under `keep`, after which a refused load may succeed.
+  // Counts the text and module changes under --config.on-failure=keep. After one, a refused load
+  // may succeed.
   uint64_t tried_changes() const;
   // Returns the source texts of the configuration in force.
   std::vector<syntax::SourcePointer> sources() const;

@@ -25,7 +25,7 @@ using RunningNodes = std::map<std::string, RunningNode>;     // The key is the g
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
 using InheritedExports = std::map<std::string, std::shared_ptr<const void>>;  // By global id.
 
-// A trial copy keeps here what it has read, so that the commit needn't read it again.
+// A component's trial copy stores here what it has read, so the commit needn't read it again.
 struct Reading {
   std::shared_ptr<const void> arguments;
   std::shared_ptr<const void> result;
@@ -35,13 +35,13 @@ using Readings = std::map<std::string, Reading>;  // The key is the global id.
 struct Environment {
   ControllerOptions options;
   std::unordered_map<std::string_view, const ComponentType*> components;
-  // It is set during the first load, whose failure ends the program before anything has run.
+  // True during the first load, whose failure ends the program before anything has run.
   std::atomic<bool> is_first_load_of_program = false;
-  // It is only set in the trial copy of the graph that prepares a reload (load_or_keep.h).
+  // Only set in the trial copy of the graph that prepares a reload (load_or_keep.h).
   Preparation* preparation = nullptr;
-  // It is only set where components are merely decoded (port_forecast.h), and has the originals.
+  // The running nodes; only set in a graph that merely decodes components (port_forecast.h).
   const RunningNodes* forecast_of = nullptr;
-  Sketch* sketch = nullptr;  // It is only set in a graph whose values may be unknown (sketch.h).
+  Sketch* sketch = nullptr;  // Only set in a graph whose values may be unknown (sketch.h).
   LoadBudget load_budget;
   GuardedPorts guarded_ports;
   // Counts the updates of processors and writers, after each of which data may go elsewhere.
@@ -49,15 +49,15 @@ struct Environment {
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
   // With --config.on-failure=keep, a node notifies this event instead of using new content.
   Event content_offered;
-  Event text_offered;  // Without that flag, a component that has read a new text notifies this one.
+  Event text_offered;  // Without --config.on-failure=keep, signals that a new text was read.
   // While a prepared load is committed, the nodes use the contents that their trial copies used.
   Current<ModuleContents> prepared_modules;
-  Current<TextOffers> prepared_texts;  // It is also set while texts change together.
+  Current<TextOffers> prepared_texts;  // Also set while several texts change together.
   Current<InheritedExports> inherited_exports;
   Current<Readings> prepared_readings;
   // The controller sets this for each load and each change, so that all read the same generations.
   Current<FileSnapshot> files;
-  Current<std::string> config_mount;  // It is only set if the configuration lies in a mount.
+  Current<std::string> config_mount;  // Only set if the configuration is in a mount.
 
   explicit Environment(ControllerOptions o) : options(std::move(o)) {
     for (const ComponentType* type : options.components) components.emplace(type->name, type);

@@ -5,8 +5,8 @@
 
 namespace alloy::runtime {
 
-// While it lives, the thread that made it can allocate and write about as many bytes with few
-// system calls and page faults. It costs no memory by itself.
+// While this object lives, its thread can allocate and write about `bytes` bytes with few system
+// calls and page faults. The object itself costs no memory.
 class HeapRoom {
  public:
   explicit HeapRoom(size_t bytes);

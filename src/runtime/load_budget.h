@@ -50,7 +50,7 @@ class LoadBudget {
   };
 
   mutable Mutex mutex_;
-  std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // It is empty between loads.
+  std::optional<uint64_t> kept_bytes_ GUARDED_BY(mutex_);  // Empty between loads.
   mutable std::optional<uint64_t> resident_bytes_before_ GUARDED_BY(mutex_);
   Growth growth_ GUARDED_BY(mutex_);
   std::weak_ptr<void> change_ GUARDED_BY(mutex_);

@@ -226,7 +226,7 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
     const uint32_t index = structure->order[place];
     if (order.left_out.contains(index)) continue;
     const Member& member = structure->members[index];
-    // A reader that waited at a door of a standstill would go on without another look at its route.
+    // Log readers are paused, since one that waited out a standstill wouldn't recheck its route.
     if (!pause && readers && previous && order.changes[index] &&
         may_reroute(*member.node, *previous))
       pause = readers->pause();
@@ -333,7 +333,7 @@ Task<Outcome> Module::evaluate(StructurePointer structure, uint32_t index, Occas
   const bool lacks_switched_off = awaited != nullptr && awaited->is_switched_off();
   const bool is_waiting = !lacking.empty() && !lacks_switched_off;
   if (lacks_switched_off && extent == Extent::one_node) {
-    // The same change may be about to switch that component on.
+    // The same change may be about to enable the component that this node needs.
     request_evaluation_of_all();
     co_return Outcome();
   }
@@ -407,7 +407,7 @@ Task<Outcome> Module::evaluate_with_lifecycle(Member member, BlockContext contex
   syntax::BlockStatement block = *context.block;
   block.body = own_statements;
   context.block = &block;
-  // A node that stands by would otherwise accept a singleton that it can't run when its turn comes.
+  // A standby node checks a singleton's arguments too, or it might fail when it has to take over.
   if (!runs && is_candidate && component != nullptr && environment_.preparation != nullptr &&
       !environment_.preparation->stands_by_unchanged(join_path(id(), node->id()), member))
     co_return component->check_standby(context);
@@ -473,7 +473,7 @@ void Module::publish_exports() {
   std::vector<Object::Member> values;
   for (const auto& member : present->members) {
     const auto* node = dynamic_cast<const ExportNode*>(member.node.get());
-    // The users of an export that is left behind have to wait, like those within the module.
+    // Users of an export that kept its old configuration must wait, like users within the module.
     if (node == nullptr || node->is_left_behind()) continue;
     if (auto value = node->value())
       values.push_back({std::string(node->label()), *std::move(value)});

@@ -75,13 +75,13 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Applies a configuration. Running nodes that have not changed are left alone.
   Task<std::expected<void, ModuleFailure>> load(ModuleContent content);
-  // Is called with content that can't be loaded; see Node::shut_for_new_guards. The nodes that
-  // this shuts stay so until the next load.
+  // Called with content that can't be loaded; see Node::shut_for_new_guards. The nodes that it
+  // shuts refuse clients until the next load.
   Task<std::string> shut_for_new_guards(ModuleContent content,
                                         std::shared_ptr<EvaluationBudget> budget);
-  // Evaluates the present structure like a load. With texts, which may be those of inner modules,
-  // it exports them on the way, and leaves out the nodes that no change reaches. The imports that
-  // `modules` names read their files again.
+  // Evaluates the current structure as a load does. If `texts` are given, which may belong to inner
+  // modules, it exports them and skips the nodes that no change reaches. The imports named in
+  // `modules` read their files again.
   static Task<> evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts = {},
                                    ModuleContents modules = {});
   // Runs the nodes from now on, including those of later loads. A second call has no effect.
@@ -192,12 +192,12 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use this member.
   // These ports are kept open for sources that are rebuilt. Only loads use this member.
   std::vector<std::unique_ptr<net::KeptPorts>> kept_ports_;
-  // Only evaluations of all nodes use these three. The nodes in the set send to a module that
-  // swaps.
+  // The next three members are only used while all nodes are evaluated. `users_of_swaps_` has the
+  // nodes that send to a module that swaps.
   FileSnapshotPointer files_;
   std::function<Task<>()> stop_outer_senders_;
   std::set<uint32_t> users_of_swaps_;
-  // It is set while the outer module has to end a load. Only holders of `lock_` use this member.
+  // Set while the outer module has yet to finish a load. Guarded by `lock_`.
   std::unique_ptr<ObservedLoad> unfinished_load_;
   // The factory is set in create(), because it needs a shared pointer to the module.
   std::optional<NodeFactory> factory_;

@@ -13,7 +13,7 @@ namespace alloy::runtime {
 
 class ModuleMetrics {
   MetricLabels labels_;
-  MetricRegistry registry_;  // It must be declared before the references to its metrics.
+  MetricRegistry registry_;  // Must be declared before the references to its metrics.
 
  public:
   explicit ModuleMetrics(std::string_view module_id);

@@ -44,7 +44,8 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
       if (given_up == ports) {
         stops |= meets_change || !forecast.is_complete();
       } else if (!stops && meets_change) {
-        // A stop also ends the connections to ports that stay, so not every change is a reason.
+        // Stopping a source also drops connections to ports it keeps, so stop it only if it is
+        // rerouted.
         if (!redirected) redirected = co_await find_redirected(next, order);
         stops = redirected->contains(index);
       }
@@ -60,7 +61,7 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
     moving.push_back(source);
   }
   if (moving.empty()) co_return;
-  // A port that nobody takes over closes at once, or its senders would write into the void.
+  // A port that nobody takes over closes at once, or data sent to it would be lost unnoticed.
   net::KeptPorts& kept = *kept_ports_.emplace_back(std::make_unique<net::KeptPorts>());
   for (const net::BoundPort& where : net::served_ports()) {
     const std::string number = net::port_number_of(where);

@@ -15,7 +15,7 @@ namespace alloy::runtime {
 // Each module holds one share of the total, which is released when the module is destroyed.
 class ModuleRoom {
  public:
-  using Total = std::shared_ptr<std::atomic<size_t>>;  // All modules of a graph share it.
+  using Total = std::shared_ptr<std::atomic<size_t>>;  // Shared by all modules of a graph.
 
   explicit ModuleRoom(Total total) : total_(std::move(total)) {}
   ~ModuleRoom() { *total_ -= taken_; }

@@ -96,8 +96,8 @@ Task<> Module::leave_end_to_outer(StructurePointer previous, StructurePointer ne
   replaced_.push_back({std::move(previous), std::move(later)});
 }
 
-// Is called after a node has been evaluated alone. Only an evaluation of all nodes makes sure that
-// none of them sends to a replaced one any more.
+// Called after a node was evaluated alone. If its modules have replaced nodes, all nodes must be
+// evaluated, so that none still sends to a replaced one.
 Task<> Module::end_inner_loads(NodePointer node) {
   const std::vector<std::shared_ptr<Module>> modules = node->modules();
   if (std::ranges::any_of(modules, &Module::has_replaced_nodes))

@@ -12,10 +12,10 @@ namespace alloy::runtime {
 
 struct Failure {
   std::string message;                 // One sentence, which the node's health shows.
-  syntax::Diagnostics diagnostics;     // If it is empty, the failure concerns the whole block.
+  syntax::Diagnostics diagnostics;     // If empty, the failure concerns the whole block.
   bool may_pass = false;               // Tells whether trying again without a change may help.
   bool is_of_inner_nodes = false;      // The node's module has the new text, and fails with it.
-  bool needs_rebuilding = false;       // The running component is in the way of its own update.
+  bool needs_rebuilding = false;       // The component can't be updated while it runs.
   bool needs_senders_stopped = false;  // Nothing has changed; see BlockContext::stop_senders.
 
   // An error of a request names its URL, which may have a token.

@@ -19,7 +19,7 @@ struct Unit {
 constexpr std::array<Unit, 6> units = {
     {{'E', 60}, {'P', 50}, {'T', 40}, {'G', 30}, {'M', 20}, {'K', 10}}};
 
-// The shift of "B", or of a letter with the suffix: "iB" or "B", but not both in one text.
+// Returns the bit shift of "B", or of a letter plus `suffix`: "iB" or "B", never both in one size.
 std::optional<int> shift_of(std::string_view name, std::string_view suffix) {
   if (name == "B") return 0;
   const auto* unit = std::ranges::find_if(units, [&](const Unit& known) {

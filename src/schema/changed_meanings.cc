@@ -11,13 +11,13 @@ namespace alloy {
 namespace {
 
 struct ChangedMeaning {
-  std::string_view since;       // The release that has changed it.
+  std::string_view since;       // The release that changed the meaning.
   std::string_view subject;     // What the changelog tells its readers to look for.
-  std::string_view schema_has;  // A field that tells the kind of block.
+  std::string_view schema_has;  // A field name that identifies the kind of block.
   std::string_view attribute;
   std::string_view literal_has;
-  std::string_view beside = {};   // This must be written too.
-  std::string_view without = {};  // This must not be written.
+  std::string_view beside = {};   // A field that must also be written.
+  std::string_view without = {};  // A field that must not be written.
   std::string_view message;
   std::string_view remedy;
 };
@@ -86,7 +86,7 @@ std::string table_of_changed_meanings() {
 syntax::Diagnostics find_changed_meanings(const Schema& schema, syntax::Body body,
                                           std::string_view file) {
   syntax::Diagnostics found;
-  std::set<const ChangedMeaning*> tried;  // Each trial reads the body, and an attribute may repeat.
+  std::set<const ChangedMeaning*> tried;  // Each rule scans the body, so try it only once.
   for (const syntax::Statement* statement : body) {
     const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
     if (attribute == nullptr) continue;

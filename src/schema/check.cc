@@ -23,7 +23,7 @@ class BlockChecker {
  private:
   struct Seen {
     std::vector<std::string_view> attributes;
-    std::map<std::string_view, size_t> blocks;  // With how often there is one.
+    std::map<std::string_view, size_t> blocks;  // How often each block name occurs.
   };
 
   void check_block(const Schema& schema, const Seen& seen, const syntax::BlockStatement& block);

@@ -36,7 +36,7 @@ class ExpressionChecker {
     check(type, *node.when_true);
     check(type, *node.when_false);
   }
-  // Whatever else there is needs evaluating.
+  // All other expressions would need evaluation, so they aren't checked.
   void check_node(const MemberType&, const syntax::Expression&) {}
 
   void check_structure(const Schema& schema, const syntax::ObjectExpression& node);
@@ -84,7 +84,7 @@ Converted<> try_decode(const MemberType& type, const Value& value) {
     case MemberKind::custom:
       return type.custom->try_decode(value);
     default: {
-      // All others are numbers of at most eight bytes.
+      // All other kinds are numbers of at most eight bytes.
       alignas(std::max_align_t) std::byte member[sizeof(int64_t)] = {};
       return decode_value(type, value, member);
     }
@@ -105,7 +105,7 @@ void ExpressionChecker::check_node(const MemberType& type, const syntax::Literal
 void ExpressionChecker::check_node(const MemberType& type, const syntax::ArrayExpression& node) {
   if (type.kind == MemberKind::any) return;
   if (type.element != nullptr && type.kind != MemberKind::map) {
-    if (is_capsule_type(*type.element)) return;  // Could be anything.
+    if (is_capsule_type(*type.element)) return;  // The elements could be anything.
     for (const syntax::Expression* element : node.elements) check(*type.element, *element);
     return;
   }
@@ -180,7 +180,7 @@ void ExpressionChecker::check_node(const MemberType& type, const syntax::UnaryEx
   if (!operand) return add(literal->span(), operand.error().message());
   auto value = apply_unary(node.operation, *operand);
   if (!value) return add(literal->span(), value.error().to_string());
-  check_value(type, *operand, literal->span());  // As Grafana Alloy does: -1 is a 1 here.
+  check_value(type, *operand, literal->span());  // Like Grafana Alloy, check -1 as 1.
 }
 
 void ExpressionChecker::check_node(const MemberType& type, const syntax::BinaryExpression& node) {

@@ -17,7 +17,7 @@ bool is_text(const MemberType& type) {
          type.kind == MemberKind::optional_secret;
 }
 
-// Returns nothing for types whose values are too many for two of them to stand for all.
+// Returns a placeholder value, or nothing if two placeholders can't represent the whole type.
 std::optional<Value> stand_in_for(const MemberType& declared, Filling filling) {
   const MemberType& type = without_optional(declared);
   const bool is_filled = filling == Filling::filled;
@@ -29,11 +29,11 @@ std::optional<Value> stand_in_for(const MemberType& declared, Filling filling) {
   return Value::array({Value::object(Object::sorted({{"__address__", Value::string("x")}}))});
 }
 
-// Describes one decoding with stand-ins.
+// Describes one trial decoding, with placeholders for the unknown attributes.
 struct Trial {
   std::optional<EvaluationError> mistake;
   std::vector<std::string_view> known_names;
-  // Arguments that only connect components are left out of these.
+  // This list leaves out the arguments that only connect components.
   std::vector<std::string_view> unknown_names;
   bool has_stand_ins = false;
   bool is_possible = true;
@@ -52,7 +52,7 @@ Trial try_decoding(const Schema& schema, syntax::Body body, const Evaluation& ev
     if (!is_wiring(type)) trial.unknown_names.push_back(attribute.name.name);
     std::optional<Value> value = stand_in_for(type, filling);
     if (!value) trial.is_possible = false;
-    return value.value_or(Value());  // Without one, the expression would be evaluated.
+    return value.value_or(Value());  // Always return a value, to prevent evaluation.
   };
   const uint64_t bytes_before = evaluation.budget.bytes();
   const auto decoded = decode_with_stand_ins(schema, body, evaluation, stand_in);
@@ -80,7 +80,7 @@ std::optional<EvaluationError> find_certain_error(const Schema& schema, syntax::
   if (!empty.mistake || empty.mistake->message() != message) return std::nullopt;
   const auto is_named = [&](std::string_view name) { return message.contains(name); };
   if (std::ranges::any_of(filled.unknown_names, is_named)) return std::nullopt;
-  // Both stand-ins for a text may be wrong in the same way, so the message has to blame another.
+  // Both placeholders of a text may fail alike, so the error must name a known attribute.
   if (!filled.unknown_names.empty() && std::ranges::none_of(filled.known_names, is_named))
     return std::nullopt;
   return filled.mistake;

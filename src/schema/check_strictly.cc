@@ -20,7 +20,7 @@
 namespace alloy {
 namespace {
 
-// Sees no more than the standard library.
+// Returns a scope that has only the standard library.
 const Variables& no_variables() {
   static const Variables none;
   return none;
@@ -30,7 +30,7 @@ const Variables& no_variables() {
 std::vector<const syntax::Expression*> separate_parts(const syntax::Expression& expression) {
   // The other parts of a loop may use its variables.
   if (const auto* loop = syntax::as<syntax::LoopExpression>(expression)) return {loop->collection};
-  // Each part is read again, so a long chain is taken apart at once.
+  // Each part is scanned again, so a long operator chain is split into all its operands at once.
   constexpr size_t steps_max = 100;
   const auto* binary = syntax::as<syntax::BinaryExpression>(expression);
   if (binary != nullptr && syntax::chain_of(*binary).size() <= steps_max)
@@ -56,7 +56,7 @@ bool refuses_objects(const MemberType& type) {
   return type.value_type != ValueType::object;
 }
 
-// False only for what is certainly wrong: much converts into something else.
+// Returns false only if the types certainly don't match, since many types convert to others.
 bool are_compatible(const MemberType& wanted, const MemberType& given) {
   if (is_receiver_type(wanted) && given.value_type != ValueType::capsule)
     return given.kind == MemberKind::any;
@@ -88,8 +88,8 @@ bool StrictChecker::is_known(const syntax::Expression& expression) const {
 }
 
 bool StrictChecker::has_error_in(syntax::Span span) const {
-  // Searching all for each expression would take quadratic time. An error that is missed may be
-  // reported twice, but far fewer than these are shown.
+  // Searching all errors for each expression would take quadratic time. An error that is missed may
+  // be reported twice, but far fewer than 1,000 are shown.
   constexpr size_t searched_max = 1000;
   const size_t searched = std::min(found_.size(), searched_max);
   if (!budget_.pass_time(searched)) return true;
@@ -148,7 +148,7 @@ void StrictChecker::check_types(const MemberType& type, const syntax::Expression
   }
   if (expression.kind != syntax::ExpressionKind::access) return;
   const auto found = references(expression);
-  // Otherwise, it isn't a path that consists only of names.
+  // Only an expression that is a plain path of names is checked.
   if (found.size() != 1 || found[0].span() != expression.span()) return;
   const Referent given = type_of_(found[0]);
   const auto name = [](const MemberType& t) {

@@ -21,8 +21,8 @@ class StrictChecker {
   using IsKnown = std::function<bool(const Reference&)>;
   // Describes what a reference as a whole will give. Both are null if that is not known.
   struct Referent {
-    const MemberType* type = nullptr;  // It names an export of this type.
-    const Schema* exports = nullptr;   // It names a component with these exports.
+    const MemberType* type = nullptr;  // Set if the reference names an export.
+    const Schema* exports = nullptr;   // Set if the reference names a whole component.
   };
   using TypeOf = std::function<Referent(const Reference&)>;
 
@@ -68,7 +68,7 @@ class StrictChecker {
   IsKnown is_known_;
   TypeOf type_of_;
   EvaluationBudget& budget_;
-  std::vector<std::string_view> iterators_;  // Those of the dynamic blocks around the current one.
+  std::vector<std::string_view> iterators_;  // The variables of the enclosing dynamic blocks.
   syntax::Diagnostics& found_;
 };
 

@@ -84,7 +84,7 @@ class ExpandedBody {
   }
   std::span<const ScopedStatement> statements() const { return statements_; }
 
-  // A guard doesn't vanish with a block whose collection is empty by accident.
+  // Keeps the access guards of a dynamic block whose collection is empty by accident.
   void shut_lost_blocks(const Schema& schema, void* into, const Scope& scope) const {
     for (const auto& [name, contents] : lost_) {
       if (!find_field(schema, nullptr, name)) continue;
@@ -155,7 +155,7 @@ class ExpandedBody {
       lost_;  // The file owns the names.
 };
 
-// The statements of one body on their way into one struct.
+// Decodes the statements of one body into one struct.
 class BodyDecoder {
  public:
   BodyDecoder(const Schema& schema, const ExpandedBody& body, void* into)
@@ -185,8 +185,8 @@ class BodyDecoder {
   bool is_seen(const Field& field) const { return std::ranges::find(seen_, &field) != seen_.end(); }
 
   const Schema& schema_;
-  std::span<const ScopedStatement> body_;  // The ExpandedBody owns them.
-  const Decoding* decoding_ = nullptr;     // That of the current statement.
+  std::span<const ScopedStatement> body_;  // The ExpandedBody owns the statements.
+  const Decoding* decoding_ = nullptr;     // The context of the current statement.
   void* into_;
   std::vector<const Field*> seen_;
   std::vector<std::string_view> attributes_;

@@ -1,4 +1,4 @@
-// Blocks and values to structs.
+// Decodes blocks and values into structs.
 #pragma once
 
 #include <functional>
@@ -16,11 +16,11 @@ namespace alloy {
 // stop it at the first one, like Grafana Alloy.
 Evaluated<void> decode_into(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                             void* into);
-// The same with the block's label, which the schema has to ask for.
+// This overload also decodes the block's label, which the schema must declare.
 Evaluated<void> decode_into(const Schema& schema, const syntax::BlockStatement& block,
                             const Evaluation& evaluation, void* into);
 
-// A new struct of the type that the schema describes.
+// Decodes a body into a new struct of the type that the schema describes.
 Evaluated<std::shared_ptr<void>> decode(const Schema& schema, syntax::Body body,
                                         const Evaluation& evaluation);
 
@@ -40,7 +40,7 @@ Evaluated<T> decode(syntax::Body body, const Evaluation& evaluation) {
   return object;
 }
 
-// A value into a member of the given type.
+// Decodes a value into a member of the given type.
 Converted<> decode_value(const MemberType& type, const Value& value, void* member);
 
 template <class T>

@@ -1,4 +1,4 @@
-// Values to members.
+// Decodes values into the members of structs.
 #include <fmt/format.h>
 
 #include "base/duration.h"
@@ -18,7 +18,7 @@ Converted<> store(Converted<T> converted, void* member) {
   return {};
 }
 
-// Stores what the text of the value means.
+// Parses the value's text, and stores the result in the member.
 template <class T>
 Converted<> store_parsed(const Value& value, Result<T> (*parse)(std::string_view), void* member) {
   auto text = to_text(value);

@@ -1,4 +1,4 @@
-// Structs to values, and comparing structs.
+// Encodes structs as values, and compares structs.
 #pragma once
 
 #include "schema/fields.h"

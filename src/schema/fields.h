@@ -40,10 +40,10 @@
 namespace alloy {
 
 enum class FieldKind : unsigned char {
-  attribute,  // name = value
-  block,      // name { }
-  blocks,     // name { }, any number of times
-  label,      // The label of the block that the struct is.
+  attribute,  // An attribute: name = value
+  block,      // A single block: name { }
+  blocks,     // A block that may be repeated.
+  label,      // The label of the block that is decoded into the struct.
   inlined,    // The fields of a member struct, as if they were the struct's own.
   one_of,     // name.a { } and name.b { } in any number and order, kept in their order
 };
@@ -53,14 +53,14 @@ enum class Presence : unsigned char { optional, required };
 // Says what becomes of a field that a configuration sets.
 enum class Support : unsigned char {
   works,
-  ignored,  // It is accepted and has no effect.
-  refused,  // Only its default is accepted.
+  ignored,  // The field is accepted but has no effect.
+  refused,  // Only the field's default is accepted.
 };
 
 // Says how much of a value is hidden wherever it is shown, whatever its type.
 enum class Secrecy : unsigned char {
   none,
-  url,  // The credentials and the values of the query.
+  url,  // Hides a URL's credentials and query values.
   whole,
 };
 
@@ -76,8 +76,8 @@ struct Field {
   Secrecy secrecy = Secrecy::none;
   // A guard decides who is let in. If it is written but empty, it refuses everybody.
   bool is_guard = false;
-  bool is_ours = false;               // Grafana Alloy doesn't have it.
-  bool is_listening_address = false;  // It says where the component listens.
+  bool is_ours = false;               // Grafana Alloy doesn't have this field.
+  bool is_listening_address = false;  // The field says where the component listens.
   std::string_view reason = {};       // Says why the field is ignored or refused.
 
   // Marks follow the declaration: optional<&A::token>("token", "...").hidden().
@@ -179,7 +179,7 @@ inline constexpr bool is_block_list<std::vector<T>> = Structure<T>;
 template <class T>
 inline constexpr auto field_table = T::schema();
 
-// Called, while compiling, only to name an error in a schema: none of them is a constant.
+// These aren't constexpr, so calling one for a wrong schema gives a compile error with its name.
 void schema_has_a_field_without_a_name();
 void schema_has_a_field_without_documentation();
 void schema_has_a_name_that_is_no_identifier();

@@ -10,7 +10,7 @@ namespace alloy {
 // hidden() cover, also within objects, and without the credentials in URLs and headers.
 Value shown_value(const Field& field, const Value& value);
 
-// The same for a value whose field has this mark.
+// Like the overload above, for a value whose field has this secrecy mark.
 Value shown_value(Secrecy secrecy, const Value& value);
 
 // Tells whether an attribute has an address with a password or a query whose scheme was forgotten.
@@ -18,7 +18,7 @@ bool is_login_without_scheme(std::string_view attribute, std::string_view text);
 // Works like hide_url_secrets() for a text that is one URL, which may lack its scheme.
 std::string hide_address_secrets(std::string_view address);
 
-// Finds such names among a form's parameters as well as the keys of JSON.
+// Tells whether a word of the text, such as a form parameter or JSON key, suggests credentials.
 bool has_name_of_credentials(std::string_view text);
 
 // Some arguments map the names of a request's headers or parameters to values. For these, it

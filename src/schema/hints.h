@@ -12,16 +12,16 @@ namespace alloy {
 
 using Notes = std::vector<std::string>;
 
-// For a name that the schema doesn't have: a similar name, or the block that has it.
+// Returns notes for an unknown name: a similar name, or the block that has it.
 Notes hint_at_unknown_name(const Schema& schema, std::string_view name);
 
-// For a value, or an element of it, that an attribute of the type `wanted` refuses.
+// Returns notes for a value (or one of its elements) that doesn't fit the type `wanted`.
 Notes hint_at_value(const MemberType& wanted, const Value& refused);
 
-// For a reference to an export of the type `given` where `wanted` is needed.
+// Returns notes for a reference to an export of the type `given` where `wanted` is needed.
 Notes hint_at_export(const MemberType& wanted, const MemberType& given);
 
-// For a reference that names no export of its component, or one that doesn't exist.
+// Returns notes for a reference that names no export, or an export that doesn't exist.
 Notes hint_at_exports(const Schema* exports);
 
 }  // namespace alloy

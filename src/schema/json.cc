@@ -38,7 +38,7 @@ bool is_comparable(const MemberType& type) {
   }
 }
 
-// Without a standard the zero value is the default.
+// If `standard`, the default value, is null, the member is compared with its zero value.
 bool equals_default(const MemberType& type, const void* member, const void* standard) {
   if (standard == nullptr) return is_zero(type, member);
   if (is_zero(type, member) && is_zero(type, standard)) return true;
@@ -65,14 +65,14 @@ bool is_secret_name(std::string_view name) {
 
 Value shown_under(std::string_view name, const Value& value, Typing typing) {
   if (typing != Typing::none || !is_secret_name(name)) return value;
-  // A login names its secret member itself, unlike a table of tokens.
+  // An object with a secret-named member, such as a login, isn't masked as a whole.
   const auto is_secret = [](const Object::Member& each) { return is_secret_name(each.key); };
   const bool is_login =
       value.is_object() && std::ranges::any_of(value.as_object()->members(), is_secret);
   return is_login ? value : shown_value(Secrecy::whole, value);
 }
 
-// With the characters escaped that mean something to HTML, as Go's encoder does.
+// Escapes HTML's special characters too, as Go's JSON encoder does.
 void append_escaped(std::string& out, std::string_view text) {
   append_json_text(text, out, true, JsonDialect::json_iterator);
 }
@@ -229,7 +229,7 @@ bool is_given_empty(const Field& field, const void* member, syntax::Body written
   });
 }
 
-// Returns the body of the next block that `is_meant` accepts, or nothing, and goes on behind it.
+// Returns the body of the next block that `is_meant` accepts, if any, and advances past it.
 template <class IsMeant>
 syntax::Body take_block(syntax::Body& written, IsMeant is_meant) {
   while (!written.empty()) {
@@ -273,7 +273,8 @@ Result<> BodyWriter::statement(const Field& field, const void* member, syntax::B
       return block(field.name, *field.type, member, take_block(written, is_meant));
     case FieldKind::blocks: {
       const ListOperations& list = *field.type->list;
-      // The statements don't outlive this call. The debug information has none, and most blocks.
+      // Only blocks without source statements are deferred, since statements don't outlive this
+      // call.
       if (written.empty() && list.size(member) > eager_items_max) {
         separate();
         append_later(json_, list.size(member),

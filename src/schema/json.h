@@ -19,11 +19,11 @@ namespace alloy {
 // the floating numbers NaN and infinity.
 Result<> append_body_json(std::string& out, const Schema& schema, const void* object,
                           syntax::Body written = {});
-// The same for the API, where a struct that fails has no statements. A long list has null for an
-// element that fails.
+// Like append_body_json(), but lazy. A struct that can't be encoded has no statements, and such an
+// element of a long list is null.
 LazyJson lazy_body_json(const Schema* schema, std::shared_ptr<const void> object,
                         syntax::Body written = {});
-// Returns the members as attributes, without those that fail.
+// Returns the object's members as attributes, except those that JSON can't represent.
 LazyJson lazy_attributes_json(const Object& object);
 // Appends {"type":…,"value":…}.
 Result<> append_value_json(std::string& out, const Value& value);

@@ -1,4 +1,4 @@
-// Reading and writing members through their descriptions: what the functions over schemas share.
+// Reads and writes struct members through their type descriptions, for all schema functions.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +17,14 @@ void write_number(const MemberType& type, Number number, void* member);
 // The spelling of the member's enumerator; empty if it has none.
 std::string_view enum_name(const MemberType& type, const void* member);
 
-// Gives the member its zero value (which need not be its default): what null means.
+// Sets the member to its zero value, as null does. That may differ from its default.
 void set_zero(const MemberType& type, void* member);
 bool is_zero(const MemberType& type, const void* member);
 
 // Tells whether all members of the struct are zero.
 bool is_zero(const Schema& schema, const void* object);
 
-// The type behind optionals.
+// Returns the type inside any optionals.
 const MemberType& without_optional(const MemberType& type);
 
 template <class T>

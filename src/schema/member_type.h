@@ -75,7 +75,7 @@ struct EnumOperations {
 
 struct CustomOperations {
   Converted<> (*decode)(const Value& value, void* member);
-  // The same into a member of its own: whether the value fits.
+  // Tells whether the value can be decoded, by decoding it into a temporary.
   Converted<> (*try_decode)(const Value& value);
   Value (*encode)(const void* member);
   bool (*equal)(const void* left, const void* right);
@@ -86,17 +86,17 @@ struct CustomOperations {
 struct MemberType {
   MemberKind kind;
   ValueType value_type;        // The corresponding type in the configuration language.
-  std::string_view name = {};  // In the reference documentation; composed for lists and maps.
-  uint8_t size = 0;            // Numbers: bytes.
+  std::string_view name = {};  // The name in the docs; composed for lists and maps.
+  uint8_t size = 0;            // The size of a number type in bytes.
   bool is_comparable = true;   // Tells whether the API can detect members that equal their default.
-  bool is_signed = false;      // Integers.
-  const MemberType* element = nullptr;  // Lists, maps and optionals: of what.
+  bool is_signed = false;      // Only applies to integer types.
+  const MemberType* element = nullptr;  // The element type of a list, map or optional.
   const ListOperations* list = nullptr;
   const MapOperations* map = nullptr;
   const OptionalOperations* optional = nullptr;
   const EnumOperations* enumeration = nullptr;
   const CustomOperations* custom = nullptr;
-  const Schema& (*schema)() = nullptr;  // Structures.
+  const Schema& (*schema)() = nullptr;  // Only set for struct types.
 };
 
 }  // namespace alloy

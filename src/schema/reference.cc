@@ -13,7 +13,7 @@
 namespace alloy {
 namespace {
 
-// Text inside a cell of a table.
+// Returns the text in a form that fits into a cell of a Markdown table.
 std::string cell(std::string_view text) {
   std::string out;
   for (char c : text) {

@@ -22,8 +22,8 @@ std::string type_text(const MemberType& type);
 // read as an object.
 std::string spelled(const Value& value);
 
-// The default of an optional attribute as a configuration would spell it; empty where there is
-// nothing worth saying. `defaults` is the struct that the field belongs to, as it is by itself.
+// Returns an optional attribute's default in configuration syntax, or "" if it isn't worth showing.
+// `defaults` is a default instance of the field's struct.
 std::string default_text(const Field& field, const void* defaults);
 
 }  // namespace alloy

@@ -11,7 +11,7 @@
 
 namespace alloy {
 
-// Nothing if the part is of no text of the object. `block` is what the object was made of.
+// Returns nothing if `part` isn't inside a string of the object, which was decoded from `block`.
 std::optional<syntax::Span> place_of_text(const Schema& schema, const void* object,
                                           std::string_view part,
                                           const syntax::BlockStatement& block);

@@ -10,7 +10,7 @@
 namespace alloy {
 
 struct FieldAtPath {
-  std::string path;  // "client > tls > cipher_suites"
+  std::string path;  // For example "client > tls > cipher_suites".
   const Field* field;
 };
 

@@ -41,7 +41,7 @@ bool has_own_variables(std::string_view attribute) {
   return std::ranges::any_of(endings, [&](std::string_view e) { return attribute.ends_with(e); });
 }
 
-// A whole has the highest origin of its parts.
+// Where a value comes from. An expression has the highest origin among its operands.
 enum class Origin : unsigned char { written, empty_input, input };
 
 // Tells whether a function chooses one of its arguments, or looks its result up by them.
@@ -73,7 +73,7 @@ Origin origin_of(const syntax::Expression& whole, const Evaluation& evaluation) 
   Origin origin = ingredients.empty() ? Origin::input : Origin::written;
   for (const syntax::Expression* part : ingredients)
     origin = std::max(origin, origin_of(*part, evaluation));
-  // A call may leave nothing of its input, as of a file with only a line end. A sum can't.
+  // A call can turn non-empty input, such as a lone newline, into nothing. Concatenation can't.
   const bool may_vanish = ingredients.empty() || whole.kind == syntax::ExpressionKind::call;
   const bool has_vanished =
       origin == Origin::input && may_vanish && turns_out_empty(whole, evaluation);
@@ -166,8 +166,8 @@ class WarningFinder {
                 .notes = std::move(notes)});
   }
 
-  std::string_view file_;         // The caller of find_warnings() owns it.
-  const Evaluation* evaluation_;  // These two are null if nothing runs.
+  std::string_view file_;         // The caller of find_warnings() owns the name.
+  const Evaluation* evaluation_;  // This and `scope_` are null if no configuration runs.
   const Scope* scope_;
   const bool warns_of_text_;
   syntax::Diagnostics found_;

@@ -1,5 +1,5 @@
-// Finds what a block is allowed to say but doesn't do what its writer means. `validate --strict`
-// reports these warnings, and `run` logs them.
+// Finds settings that are valid but don't do what their author means. `validate --strict` reports
+// these warnings, and `run` logs them.
 #pragma once
 
 #include <string_view>
@@ -16,8 +16,8 @@ namespace alloy {
 // "${NAME}", which nothing expands. It evaluates nothing.
 syntax::Diagnostics find_warnings(const Schema& schema, syntax::Body body, std::string_view file);
 
-// A block whose text is known only gets the warnings that depend on values: that of a secret of
-// which only the written part is left, as of "team-" + sys.env("UNSET").
+// A block whose text was checked before only gets warnings about evaluated values, such as a secret
+// "team-" + sys.env("UNSET") of which only the literal part is left.
 enum class WarnOf : bool { values, everything };
 void log_warnings(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                   WarnOf what, const Logger& logger);

@@ -7,8 +7,8 @@ namespace alloy {
 
 struct Identity {
   std::string uid;         // The id of the installation, for X-Alloy-Id and X-Agent-Id.
-  std::string version;     // "v1.18.0"
-  std::string user_agent;  // "Alloy/v1.18.0 (linux; binary)"
+  std::string version;     // For example "v1.18.0".
+  std::string user_agent;  // For example "Alloy/v1.18.0 (linux; binary)".
 };
 
 }  // namespace alloy

@@ -36,7 +36,7 @@ std::string_view name_of(LiveDataType type);
 struct LiveData {
   LiveDataType type = LiveDataType::target;
   uint64_t count = 0;                     // The number of items.
-  std::vector<std::string> targets = {};  // Local ids of where they went, if known.
+  std::vector<std::string> targets = {};  // Local ids of the receivers, if known.
   std::vector<std::string> records = {};  // The items as text; only filled if there is a reader.
 };
 
@@ -45,19 +45,19 @@ enum class LiveInterest : unsigned char { counts, records };
 
 class LiveDebugging {
  public:
-  // Must be quick and never call back.
+  // The callback must be quick and must not call into LiveDebugging.
   using Callback = std::function<void(const LiveData&)>;
 
   // The channel to which a component publishes. It only contains the name, because most components
   // are never watched.
   class Channel {
    public:
-    // `debugging` outlives it; null where the program runs without.
+    // `debugging` must outlive the channel. It is null if the program has no live debugging.
     Channel(LiveDebugging* debugging, std::string global_id)
         : debugging_(debugging), id_(std::move(global_id)) {}
 
-    // Free to ask while nobody watches anything: whether somebody counts or reads, and whether
-    // somebody reads.
+    // is_watched() tells whether somebody wants counts or records, is_read() whether somebody wants
+    // records. Both cost nothing while nobody watches.
     bool is_watched() const { return has_watcher(LiveInterest::counts); }
     bool is_read() const { return has_watcher(LiveInterest::records); }
     void publish(const LiveData& data) const;

@@ -11,14 +11,14 @@ namespace alloy {
 namespace {
 
 constexpr Duration look_interval = 250ms;
-// Giving back is not free: if it doesn't help, it is done ever more rarely.
+// Releasing memory has a cost, so it is done ever more rarely if it doesn't help.
 constexpr Duration relief_interval_min = 1s;
 constexpr Duration relief_interval_max = 1min;
 // How often to look for freed memory, and how much of it is worth returning.
 constexpr Duration return_interval = 5s;
 constexpr uint64_t returned_min = 2 << 20;
-// The same for the program's code. What runs all the time has to be mapped again after that, which
-// takes less than a millisecond.
+// How often to release the pages of the program's code. Code in constant use is then mapped again,
+// which takes less than a millisecond.
 constexpr Duration code_interval = 1min;
 // The interval between log messages while the level keeps changing.
 constexpr Duration said_every = 30s;
@@ -119,7 +119,7 @@ Task<> MemoryWatch::run(AnyExecutor blocking, StopToken stop) {
   const bool is_limited = budget_.limit() != 0;
   SteadyTime due = clock_.steady() + return_interval;
   SteadyTime sweep_due = clock_.steady();
-  // The first times are soon, as most code runs only at the start and for the first data.
+  // Code pages are released often at first, as most code only runs at the start and for first data.
   SteadyTime code_due = due;
   Duration code_pause = return_interval;
   while (co_await clock_.sleep(is_limited ? look_interval : return_interval, stop) ==

@@ -15,8 +15,8 @@ namespace alloy {
 struct FreedMemory {
   // Bytes that are resident without being allocated; some are the program's variables and the like.
   std::function<uint64_t()> bytes;
-  std::function<void()> trim;               // Returns to the system what it can.
-  std::function<void()> release_code = {};  // The same for code that has not run lately.
+  std::function<void()> trim;               // Returns free memory to the system.
+  std::function<void()> release_code = {};  // Releases code that hasn't run lately.
 };
 // Returns the functions for the process's own allocator, and configures it so that free memory can
 // be returned.
@@ -24,14 +24,14 @@ FreedMemory freed_memory();
 
 class MemoryWatch {
  public:
-  // All outlive it.
+  // The budget and the clock must outlive this object.
   MemoryWatch(MemoryBudget& budget, Clock& clock, Logger logger, FreedMemory freed);
 
-  // Until asked to stop. `blocking` is where the allocator is called.
+  // Watches memory until asked to stop. The allocator is called on `blocking`.
   Task<> run(AnyExecutor blocking, StopToken stop);
   void register_metrics(MetricRegistry& metrics);
 
-  // One look at the limit, and whether it is time to give memory up. run() does it four times a
+  // Checks the limit and tells whether memory should be released. run() calls it four times per
   // second.
   bool look();
   void give_back();

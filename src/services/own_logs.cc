@@ -45,7 +45,7 @@ void OwnLogs::add(WallTime time, std::string_view text) {
   added_.notify();
 }
 
-// False: not everything was taken.
+// Returns false if the receivers didn't take all lines.
 bool OwnLogs::hand_on() {
   if (waiting_.empty()) {
     const MutexLock lock(mutex_);

@@ -22,7 +22,7 @@ class OwnLogs {
           Restate restate = nullptr);
   ~OwnLogs();
 
-  // Lines go there from now on; empty: nowhere. From any thread.
+  // Sets the receivers of log lines; an empty list disables forwarding. Thread-safe.
   void set_receivers(std::vector<LogsReceiverPointer> receivers);
 
   // Passes on log messages in a separate task, so that receivers can log as well. Lines wait in

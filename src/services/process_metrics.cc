@@ -34,7 +34,7 @@ std::string proc(const char* path) { return read_file(path).value_or(""); }
 struct Usage {
   double cpu_seconds = 0;
   double threads = 0;
-  double start_seconds = 0;  // Since the epoch.
+  double start_seconds = 0;  // The start time in seconds since the epoch.
   double virtual_bytes = 0;
   double resident_bytes = 0;
 };

@@ -26,7 +26,7 @@ class ProgramMetrics final : public SelfMetrics {
  public:
   explicit ProgramMetrics(const BuildLabels& build);
 
-  // For what belongs to no component.
+  // Returns the registry for metrics that belong to no component.
   MetricRegistry& registry() { return registry_; }
   // `collect` adds its families whenever the metrics are read; it must be thread-safe.
   void add_source(std::function<void(MetricSink&)> collect);

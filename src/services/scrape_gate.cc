@@ -9,15 +9,15 @@ namespace {
 // While scrapes wait, the threads are checked this often for free time.
 constexpr Duration probe_interval = 5ms;
 constexpr Duration memory_interval = 50ms;
-// A timer that goes off so late found the threads idle, or busy for too long.
+// A timer delay below `on_time` means idle threads; above `too_late`, overloaded ones.
 constexpr Duration on_time = 1ms;
 constexpr Duration too_late = 4ms;
-// The number of scrapes at the start is this many times the minimum.
+// The initial limit of parallel scrapes is this many times the minimum.
 constexpr double window_start = 4;
 // The free memory that is required for each target that is scraped for the first time.
 constexpr uint64_t new_bytes = 2 << 20;
 constexpr double window_max = 10'000;
-// The window grows and shrinks by this part of it.
+// The limit of parallel scrapes grows and shrinks by this fraction.
 constexpr double step = 1.0 / 8;
 constexpr double average_weight = 1.0 / 16;
 
@@ -81,7 +81,7 @@ Task<ScrapeGate::Verdict> ScrapeGate::enter(Turn* turn, SteadyTime until, StopTo
     waiting_[turn->needs_memory].emplace(*turn->place, waiter);
   }
   crowded_.notify();
-  // Not under the lock, which the metrics take themselves.
+  // The metrics are registered outside the lock, since they take it themselves.
   if (metrics_ != nullptr)
     std::call_once(are_metrics_registered_, [this] { register_metrics(*metrics_); });
   {
@@ -154,7 +154,7 @@ bool ScrapeGate::must_give_way(const Turn& turn) {
   return true;
 }
 
-// Draws the consequences of a timer that was so late; returns when to set the next, or 0.
+// Adjusts the scrape limit to the timer's delay. Returns the time until the next probe, or 0.
 Duration ScrapeGate::probe(Duration late) {
   const MutexLock lock(mutex_);
   const bool is_crowded = static_cast<double>(under_way_) >= window_;

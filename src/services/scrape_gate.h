@@ -30,33 +30,33 @@ namespace alloy {
 
 class ScrapeGate {
  public:
-  // A target's way through the gate; it keeps this from one scrape to the next.
+  // A target's state at the gate, which it keeps from one scrape to the next.
   struct Turn {
     Duration interval{};
-    bool needs_memory = false;     // It has no series yet.
-    size_t series = 0;             // See set_series().
-    std::optional<int64_t> place;  // In the queue, while it waits.
+    bool needs_memory = false;     // The target has no series yet.
+    size_t series = 0;             // Set by set_series().
+    std::optional<int64_t> place;  // The position in the queue, while waiting.
   };
   enum class Verdict : unsigned char {
-    admitted,     // leave() is due when the scrape is over.
-    overloaded,   // `until` has come: the program is behind.
-    no_memory,    // The same, and it would need memory that there isn't.
-    interrupted,  // Asked to stop waiting.
+    admitted,     // The caller must call leave() after the scrape.
+    overloaded,   // The deadline has passed because the program is behind.
+    no_memory,    // The deadline has passed, and the scrape lacks memory.
+    interrupted,  // The wait was cancelled.
   };
 
-  // `threads`: how many do the work. The clock and the budget outlive it.
+  // `threads` is the number of worker threads. The clock and the budget must outlive the gate.
   ScrapeGate(Clock& clock, MemoryBudget& memory, unsigned threads);
 
   // Tells whether the scrape may begin at once; then it is admitted.
   bool try_to_enter(Turn& turn);
   // Waits for the permission to begin. From any strand.
   Task<Verdict> enter(Turn* turn, SteadyTime until, StopToken stop);
-  // A scrape that was admitted is over.
+  // Reports that an admitted scrape is over.
   void leave(const Turn& turn);
 
-  // A target tells how many series it keeps, and 0 at its end.
+  // Records how many series a target keeps. A target that ends reports 0.
   void set_series(Turn& turn, size_t series);
-  // A few series aren't the cause of a shortage.
+  // Tells whether the targets keep enough series to be the cause of a memory shortage.
   bool has_many_series() const;
   // Tells whether the target has to give up its series before it asks to enter.
   bool must_give_way(const Turn& turn);
@@ -84,15 +84,15 @@ class ScrapeGate {
   const double window_min_;
   MetricRegistry* metrics_ = nullptr;
   std::once_flag are_metrics_registered_;
-  std::atomic<size_t> series_ = 0;  // This is the sum over all targets.
+  std::atomic<size_t> series_ = 0;  // The number of series of all targets.
   std::atomic<size_t> known_targets_ = 0;
-  Event crowded_;  // Somebody waits.
+  Event crowded_;  // Signals that a scrape is waiting.
   mutable Mutex mutex_;
   size_t under_way_ GUARDED_BY(mutex_) = 0;
-  size_t new_under_way_ GUARDED_BY(mutex_) = 0;  // Those that need memory.
+  size_t new_under_way_ GUARDED_BY(mutex_) = 0;  // Running scrapes that need memory.
   double window_ GUARDED_BY(mutex_);             // The maximum number of scrapes under way.
   double waited_ GUARDED_BY(mutex_) = 0;         // The current average waiting time, in intervals.
-  Queue waiting_[2] GUARDED_BY(mutex_);          // With the second, those that need memory.
+  Queue waiting_[2] GUARDED_BY(mutex_);          // Index 1 holds scrapes that need memory.
 };
 
 }  // namespace alloy

@@ -19,7 +19,7 @@
 namespace alloy {
 
 struct ScrapedTarget {
-  uint64_t key = 0;  // Unique within its source.
+  uint64_t key = 0;  // Identifies the target within its scraper.
   std::string url;
   LabelSet labels;  // The labels of its series.
   std::string_view health = "unknown";
@@ -27,8 +27,8 @@ struct ScrapedTarget {
   WallTime last_scrape{};
   Duration last_duration{};
   Duration interval{};
-  size_t samples = 0;       // Results of the last scrape.
-  size_t samples_kept = 0;  // and those that relabelling has left.
+  size_t samples = 0;       // The samples of the last scrape.
+  size_t samples_kept = 0;  // The samples left after relabelling.
 };
 
 // The response of a target that was fetched on request.
@@ -41,9 +41,9 @@ struct TargetAnswer {
   std::string content_type;
   Duration duration{};
   size_t body_bytes = 0;
-  std::string body;            // Its beginning, as text.
+  std::string body;            // The beginning of the body, as text.
   size_t series_total = 0;     // The series that would be passed on, without native histograms.
-  std::vector<Series> series;  // The first of them.
+  std::vector<Series> series;  // Only the first of those series.
   std::string error;           // The reason why nothing would be passed on, or empty.
 };
 
@@ -59,28 +59,28 @@ struct TargetCounts {
   size_t all() const { return up + down + unknown; }
 };
 
-// Somebody who scrapes. Called from any thread.
+// The interface of a component that scrapes. It is called from any thread.
 class ScrapeSource {
  public:
   virtual ~ScrapeSource() = default;
   virtual std::vector<ScrapedTarget> scraped_targets() const = 0;
   // Returns the number of targets, which is much cheaper.
   virtual TargetCounts count_targets() const = 0;
-  // Nothing if there is no such target. What it returns doesn't need the source any more.
+  // Returns an empty function for an unknown target. The function may outlive the source.
   virtual FetchTarget fetch_of(uint64_t key) const = 0;
 };
 
 class ScrapedTargets {
  public:
-  // Until what is returned is destroyed; that waits for calls in progress.
+  // Registers the source until the result is destroyed, which waits for calls in progress.
   [[nodiscard]] std::shared_ptr<void> add(std::string component_id, const ScrapeSource& source);
 
   using Visit = std::function<void(const std::string& component_id, const ScrapeSource&)>;
-  // In the order of the ids; a component may have several sources.
+  // Visits the sources in the order of their ids. A component may have several.
   void each(const Visit& visit) const;
 
  private:
-  mutable SharedMutex mutex_;  // It is also held while sources are called.
+  mutable SharedMutex mutex_;  // Also held while the sources are called.
   std::multimap<std::string, const ScrapeSource*, std::less<>> sources_ GUARDED_BY(mutex_);
 };
 

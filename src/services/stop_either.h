@@ -1,11 +1,11 @@
-// Asks to stop as soon as one of two does: for streams, which end with their reader or the server.
+// Combines two stop tokens, for streams that end with either their reader or the server.
 #pragma once
 
 #include "base/task.h"
 
 namespace alloy {
 
-// Must outlive everything that waits for its token.
+// This object must outlive everything that waits for its token.
 class EitherStop {
  public:
   EitherStop(const StopToken& a, const StopToken& b)

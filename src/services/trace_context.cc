@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t parts_usual = 4;
 
-// Not all zeros, and of this size.
+// Parses a hexadecimal id, which must have `size` bytes and must not be all zeros.
 std::optional<std::string> parse_id(std::string_view text, size_t size) {
   auto bytes = text.size() == size * 2 ? from_hex(text) : std::nullopt;
   if (!bytes || bytes->find_first_not_of('\0') == std::string::npos) return std::nullopt;
@@ -25,7 +25,7 @@ std::optional<TraceContext> parse_traceparent(std::string_view text) {
   const std::vector<std::string_view> parts = split(trim(text), '-');
   if (parts.size() < parts_usual) return std::nullopt;
   const auto version = from_hex(parts[0]);
-  // Later versions may have more to say, this one has not.
+  // Later versions of traceparent may have more parts, but version 00 may not.
   if (!version || version->size() != 1 || *version == "\xff" ||
       (parts.size() > parts_usual && *version == std::string(1, '\0'))) {
     return std::nullopt;

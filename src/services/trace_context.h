@@ -9,7 +9,7 @@ namespace alloy {
 
 struct TraceContext {
   std::string trace_id;  // 16 bytes; empty: there is no trace.
-  std::string span_id;   // 8 bytes.
+  std::string span_id;   // A span id has 8 bytes.
   bool is_sampled = false;
 
   bool exists() const { return !trace_id.empty(); }

@@ -30,7 +30,7 @@ struct OperationSampler {
   RateSampler least;
 
   bool keeps(std::string_view trace_id, std::string_view name) {
-    // Both are asked: what is kept anyway counts against the least.
+    // Both samplers are asked, so that traces kept by share count towards the minimum rate.
     const bool is_in_part = part.keeps(trace_id, name);
     const bool is_needed = least.keeps(trace_id, name);
     return is_in_part || is_needed;

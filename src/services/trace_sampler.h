@@ -13,7 +13,7 @@
 
 namespace alloy {
 
-// From any thread.
+// Samplers must be thread-safe.
 class TraceSampler {
  public:
   virtual ~TraceSampler() = default;
@@ -22,8 +22,7 @@ class TraceSampler {
 };
 using TraceSamplerPointer = std::shared_ptr<TraceSampler>;
 
-// Keeps this part of all traces: the same ones as every other sampler of OpenTelemetry, whose
-// decision is the id's.
+// Keeps a fraction of all traces: the same ones as any OpenTelemetry sampler that decides by id.
 class FractionSampler final : public TraceSampler {
  public:
   explicit FractionSampler(double fraction);

@@ -93,7 +93,7 @@ void Tracer::configure(Settings settings) {
   sends_context_ = settings.sends_context;
   fanout_.set_receivers(std::move(settings.receivers));
   const MutexLock lock(mutex_);
-  // Until the server has answered, the sampler so far decides.
+  // The previous sampler stays in use until the sampling server has answered.
   const bool was_remote = remote_.has_value();
   if (!settings.remote) {
     sampler_ = std::make_shared<FractionSampler>(settings.sampling_fraction);

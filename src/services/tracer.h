@@ -25,14 +25,14 @@ namespace alloy {
 
 class Tracer;
 
-// Numbers as in OTLP.
+// The numeric values are those of OTLP.
 enum class SpanKind : uint8_t { internal = 1, server = 2, client = 3 };
 enum class SpanStatus : uint8_t { unset = 0, ok = 1, error = 2 };
 
-// Something that takes a while. It ends when it goes. One thread at a time.
+// A timed operation, which ends when it is destroyed. It isn't thread-safe.
 class Span {
  public:
-  Span() = default;  // There are no receivers.
+  Span() = default;  // Makes an inactive span, for when there are no receivers.
   Span(Span&&) noexcept = default;
   Span& operator=(Span&& other) noexcept;
   ~Span() { end(); }
@@ -48,10 +48,10 @@ class Span {
   struct Record;
 
   TraceContext context_;
-  std::shared_ptr<Record> record_;  // Null: it is not kept.
+  std::shared_ptr<Record> record_;  // Null if the span isn't sampled.
 };
 
-// From any thread; outlives its spans.
+// The tracer is thread-safe, and must outlive its spans.
 class Tracer {
  public:
   struct RemoteSampling {
@@ -62,7 +62,7 @@ class Tracer {
   };
   struct Settings {
     double sampling_fraction = 0;
-    std::optional<RemoteSampling> remote;  // Counts in place of the fraction once it is known.
+    std::optional<RemoteSampling> remote;  // Replaces the fraction once the server answers.
     bool sends_context = false;            // Whether traces continue from and to other programs.
     std::vector<ReceiverPointer<otlp::Batch>> receivers;
   };
@@ -80,7 +80,7 @@ class Tracer {
   // Tells whether traces continue from and to other programs.
   bool sends_context() const { return sends_context_; }
 
-  // Hands spans on some seconds after they ended; at the end at once.
+  // Passes spans on a few seconds after they end, and immediately at shutdown.
   Task<> run(StopToken stop);
 
  private:
@@ -92,17 +92,17 @@ class Tracer {
   static Task<> follow_remote(Tracer* self, StopToken stop);
   Task<Result<TraceSamplerPointer>> ask_remote(RemoteSampling remote, StopToken stop);
 
-  const Identity& identity_;  // Known once the program runs.
+  const Identity& identity_;  // Filled in once the program runs.
   Executor& executor_;
   Clock& clock_;
   const Logger logger_;
   MetricRegistry& metrics_;
-  std::atomic<Counter*> dropped_ = nullptr;  // From the first receiver on.
+  std::atomic<Counter*> dropped_ = nullptr;  // Null until the first receiver is set.
   Fanout<otlp::Batch> fanout_;
   std::atomic<bool> is_wanted_ = false;
   std::atomic<bool> sends_context_ = false;
   Event filled_;            // Notified when there are enough spans to send them at once.
-  Event sampling_changed_;  // The remote one.
+  Event sampling_changed_;  // Notified when the remote sampling settings change.
   Mutex mutex_;
   TraceSamplerPointer sampler_ GUARDED_BY(mutex_);
   std::optional<RemoteSampling> remote_ GUARDED_BY(mutex_);

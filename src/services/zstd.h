@@ -6,7 +6,7 @@
 
 namespace alloy {
 
-// The pieces one after another, quickly rather than tightly; each is gone once it has been read.
+// Compresses the concatenated pieces, favouring speed. Each piece is freed once it has been read.
 std::string zstd(std::vector<std::string> pieces);
 
 }  // namespace alloy

@@ -21,7 +21,7 @@ size_t round_to(size_t bytes, size_t step) { return (bytes + step - 1) / step * 
 }  // namespace
 
 Arena::Arena() {
-  // All that 32-bit numbers can name; less where the address space is limited (ulimit -v).
+  // Reserves all that 32-bit offsets can address, or less if address space is limited (ulimit -v).
   for (reserved_ = (size_t{1} << 32) * unit; reserved_ >= (size_t{1} << 26); reserved_ /= 2) {
     void* range =
         mmap(nullptr, reserved_, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -31,7 +31,7 @@ Arena::Arena() {
     }
   }
   ASSERT(base_ != nullptr);
-  taken_ = unit;  // Number 0 means nothing.
+  taken_ = unit;  // The offset 0 is reserved as a null value.
 }
 
 Arena::~Arena() { munmap(base_, reserved_); }
@@ -101,7 +101,7 @@ void ArenaHeap::free(std::byte* piece, size_t bytes) {
 }
 
 void ArenaHeap::trim() {
-  constexpr size_t chunks_min = 16;  // Fewer aren't worth a walk through all free pieces.
+  constexpr size_t chunks_min = 16;  // Fewer empty chunks don't justify scanning the free lists.
   if (emptied_ < chunks_min) return;
   emptied_ = 0;
   const size_t current = chunk_of(end_ - Arena::unit);

@@ -16,7 +16,7 @@ namespace alloy {
 // Hands out chunks of the range; ArenaHeap cuts them up. Pages cost memory only once touched.
 class Arena {
  public:
-  static constexpr size_t unit = 4;  // Bytes for each step of the numbers.
+  static constexpr size_t unit = 4;  // Offsets count in units of this many bytes.
   static constexpr size_t chunk_bytes = 1 << 16;
 
   Arena();
@@ -37,7 +37,7 @@ class Arena {
   std::byte* base_ = nullptr;
   size_t reserved_ = 0;
   std::atomic<size_t> taken_ = 0;
-  Mutex mutex_;  // `taken_` only changes under it.
+  Mutex mutex_;  // `taken_` only changes under this mutex.
   size_t committed_ GUARDED_BY(mutex_) = 0;
 };
 
@@ -65,10 +65,10 @@ class ArenaHeap {
   Arena& arena_;
   std::byte* next_ = nullptr;
   std::byte* end_ = nullptr;
-  std::byte* free_[small_units + 1] = {};                 // Linked through the pieces, by units.
+  std::byte* free_[small_units + 1] = {};                 // Intrusive free lists, by size in units.
   std::map<size_t, std::vector<std::byte*>> free_large_;  // The key is the size in bytes.
   size_t in_use_ = 0;
-  std::vector<uint32_t> pieces_in_chunk_;  // A large piece counts for ever.
+  std::vector<uint32_t> pieces_in_chunk_;  // Large pieces are never subtracted.
   size_t emptied_ = 0;                     // How often a chunk has lost its last piece.
   std::vector<std::byte*> trimmed_;
 };

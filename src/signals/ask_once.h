@@ -1,5 +1,5 @@
-// Keeps a query that receivers pass on to their own receivers from following every way. Where
-// ways part and meet again, their number is exponential in the number of components.
+// Memoizes a query that receivers pass on to their own receivers. Where paths split and meet again,
+// their number is exponential in the number of components.
 #pragma once
 
 #include <future>

@@ -18,14 +18,14 @@ struct BatchTarget {
   std::string_view scheme;
   std::string_view job;
   std::string_view instance;
-  LabelSet discovered;  // As discovery found it, with the labels that begin with "__meta_".
+  LabelSet discovered;  // The labels from discovery, including the "__meta_" ones.
 };
 
 // What the sender of a batch knows, whether or not it passes on metadata and start times. The spans
 // belong to the sender, and name the series as sent_series() returns them.
 struct BatchFacts {
   std::span<const CreatedTimestamp> starts = {};
-  // The next six are set only by a scrape. These are its samples about itself, such as `up`.
+  // Only scrapes set the next six fields. `reports` has the samples about the scrape, such as `up`.
   std::span<const Sample> reports = {};
   Duration scrape_interval{};
   // These series weren't in the scrape before, which succeeded at `previous_scrape_ms`.
@@ -37,7 +37,7 @@ struct BatchFacts {
   // series may have several of them.
   bool is_aggregated = false;
   bool has_new_rules = false;  // A reload has just changed the rules of that aggregation.
-  // Other parts of its classic histograms may be in other batches, as from a sender with shards.
+  // The batch may have only part of a classic histogram's series, as from a sharded sender.
   bool may_be_partial = false;
   // Returns the time of a pushed series' last sample in an earlier batch, or else INT64_MIN.
   using PreviousTime = std::function<int64_t(const Series&)>;
@@ -72,7 +72,7 @@ class RelabelledScope {
     const Series* before;
   };
 
-  // The changes belong to the caller. The first question sorts them.
+  // The caller owns the changes. The first lookup sorts them.
   explicit RelabelledScope(std::span<Change> changes);
   ~RelabelledScope();
   RelabelledScope(const RelabelledScope&) = delete;

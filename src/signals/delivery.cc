@@ -1,4 +1,4 @@
-// Settling of deliveries.
+// Settles deliveries, which tell a source whether its batch has been stored.
 #include "signals/delivery.h"
 
 #include <algorithm>
@@ -137,7 +137,7 @@ void Delivery::follow_branches(std::vector<Branch> failed_before) {
   failed_before_ = std::move(failed_before);
 }
 
-// If nothing failed behind a fan-out and the batch comes again, it has changed, or is new.
+// If no output of this fan-out failed, a batch that comes again has changed or is new.
 bool Delivery::skips(Branch branch) const {
   const std::vector<Branch>& failed = whole().failed_before_;
   const auto is_beside = [&](const Branch& other) {

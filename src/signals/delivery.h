@@ -34,7 +34,7 @@ struct Refusal {
   bool is_too_large = false;            // Fewer entries at a time may be taken.
   bool is_postponed = false;            // A reload was in the way, and no backend was tried.
   bool is_counted = false;              // An exporter has counted the entries as lost.
-  size_t refused_items = 0;             // If it isn't 0, the other items have been taken.
+  size_t refused_items = 0;             // If nonzero, only this many items were refused.
 
   // Makes the refusal for the error of a receiver.
   static Refusal of(const Error& error);
@@ -42,8 +42,8 @@ struct Refusal {
 
 // Tells the queues on the way how to treat the entries of a delivery.
 enum class Admit : unsigned char {
-  within_size,  // A queue that has its configured size refuses them.
-  beyond_size,  // Other outputs would have to wait if they were refused, so only the disk counts.
+  within_size,  // A queue at its configured size refuses the entries.
+  beyond_size,  // Only disk space limits a queue, since a refusal would stall other outputs.
   unstored,     // The source has other backends, and needs the answer of this one.
 };
 
@@ -57,13 +57,13 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   struct Branch {
     uint64_t fanout = 0;
     size_t receiver = 0;
-    uint64_t way = 0;  // The batch has come to the fan-out on this way().
+    uint64_t way = 0;  // The way() by which the batch reached the fan-out.
     bool operator==(const Branch&) const = default;
   };
   struct Settlement {
     Outcome outcome = Outcome::delivered;
-    Refusal refusal;                           // If it failed.
-    std::vector<Branch> failed_branches = {};  // Those that may take the entries later.
+    Refusal refusal;                           // Only set if the delivery failed.
+    std::vector<Branch> failed_branches = {};  // Failed outputs that may accept a retry.
 
     // For callbacks that take the outcome alone.
     operator Outcome() const { return outcome; }
@@ -73,8 +73,8 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   using Settled = std::move_only_function<void(const Settlement&)>;
 
   static DeliveryPointer create(Settled settled);
-  // For a batch made of entries of several earlier ones: settles all of them with the same outcome.
-  // Null where all of them are.
+  // Returns a delivery for a batch merged from several others, which settles all of theirs with its
+  // outcome. Returns null if all are null.
   static DeliveryPointer join(std::vector<DeliveryPointer> deliveries);
   // Returns a delivery that has the origin() of `parent`, and fails that one with it. After a
   // failure that may pass, it calls `failed` before the source can know.
@@ -90,15 +90,16 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   void fail(Refusal refusal = {});
   bool has_failed() const { return failed_.load(std::memory_order_relaxed); }
 
-  // Said by who sends entries on at once and stores them only if the backend doesn't answer soon:
-  // the source should wait for that.
+  // Tells the source to wait for the outcome. Senders call it if they send at once and only store
+  // the entries when the backend doesn't answer soon.
   void expect_answer() { whole().is_awaited_.store(true, std::memory_order_relaxed); }
   bool is_awaited() const { return whole().is_awaited_.load(std::memory_order_relaxed); }
 
-  // The source says this if it has the entries on disk, and keeps them there until they are taken.
+  // A source calls this if it keeps the entries on disk until they are taken.
   void mark_stored() { whole().is_stored_.store(true, std::memory_order_relaxed); }
   bool is_stored() const { return whole().is_stored_.load(std::memory_order_relaxed); }
-  // A fan-out says this of stored entries. No output may make their source wait for its backend.
+  // A fan-out calls this for stored entries. No output may then make the source wait for its
+  // backend.
   void mark_shared() { whole().is_shared_.store(true, std::memory_order_relaxed); }
   bool is_shared() const { return whole().is_shared_.load(std::memory_order_relaxed); }
   void set_admit(Admit admit) { whole().admit_.store(admit, std::memory_order_relaxed); }
@@ -107,14 +108,14 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   void note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled);
   // Tells whether a working backend would get nothing new while another queue refuses the entries.
   bool has_moving_queue() const;
-  // Entries that wait in a component hold up the next batch of a source. So the two deliveries tell
-  // each other their queues, and whether the source has asked for room beyond their size.
+  // Entries that wait in a component hold up the source's next batch, so the two deliveries share
+  // their queues, and whether the source has asked to exceed the queues' size.
   void learn_admission(const Delivery& other);
 
   // Returns the source's delivery, which stays the same when a refused batch comes again.
   DeliveryPointer origin() { return whole().shared_from_this(); }
-  // Ways that part at a fan-out may meet again, so a component can get several different batches
-  // with one delivery. Only its origin and its way together identify a batch that comes again.
+  // Paths that split at a fan-out may meet again, so a component can get several different batches
+  // with one delivery. Only the origin and the path together identify a retried batch.
   uint64_t way() const;
   // Returns the way up to the fan-out whose output is being called.
   uint64_t way_before_fork() const;
@@ -160,7 +161,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   uint64_t way_from(const Fork* fork) const;
 
   Settled settled_;
-  Delivery* whole_ = nullptr;  // A branch keeps it alive through `settled_`.
+  Delivery* whole_ = nullptr;  // The parent of a branch, kept alive by `settled_`.
   bool follows_branches_ = false;
   std::vector<Branch> failed_before_;
   std::atomic<bool> failed_ = false;
@@ -168,7 +169,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   std::atomic<bool> is_stored_ = false;
   std::atomic<bool> is_shared_ = false;
   std::atomic<Admit> admit_ = Admit::within_size;
-  std::atomic<bool> is_partly_taken_ = false;  // Tells whether the list below has any elements.
+  std::atomic<bool> is_partly_taken_ = false;  // Tells whether any receiver has taken the batch.
   mutable Mutex mutex_;
   struct Taker {
     uint64_t way = 0;

@@ -22,7 +22,7 @@ struct GeoipDatabase::Handle {
 
 namespace {
 
-// Reads one value; `next` goes behind it.
+// Reads one value and advances `next` past it.
 bool read_value(const MMDB_entry_data_list_s*& next, Scratch& scratch, JsonValue& out) {
   if (next == nullptr) return false;
   const MMDB_entry_data_s& data = next->entry_data;

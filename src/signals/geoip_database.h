@@ -1,4 +1,4 @@
-// A database of MaxMind (.mmdb), which knows something about networks.
+// Reads a MaxMind database (.mmdb), which maps IP networks to records.
 #pragma once
 
 #include <memory>

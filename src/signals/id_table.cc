@@ -34,7 +34,7 @@ void IdTable::erase(uint64_t hash, uint32_t id) {
     ASSERT(slots_[hole].id != none);
     hole = next(hole);
   }
-  // Moves back what would no longer be found once there is a hole on the way to it.
+  // Shifts back the entries that probing would no longer find because of the hole.
   for (size_t i = next(hole); slots_[i].id != none; i = next(i)) {
     const size_t wanted = home(slots_[i].tag);
     const size_t from_wanted = i >= wanted ? i - wanted : i + capacity_ - wanted;

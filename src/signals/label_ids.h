@@ -50,7 +50,7 @@ class LabelIds {
   Iterator begin() const { return Iterator(bytes_.data()); }
   Iterator end() const { return Iterator(bytes_.data() + bytes_.size()); }
   bool empty() const { return bytes_.empty(); }
-  // Equal ids are equal bytes.
+  // Returns the encoded ids. Equal id lists have equal bytes.
   std::span<const uint8_t> bytes() const { return bytes_; }
 
   // Returns the ids as an array, for which `room` grows if necessary.

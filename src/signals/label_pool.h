@@ -28,7 +28,7 @@ class LabelPool {
 
   // The id of the pair, with one reference for the caller. From any thread.
   LabelId intern(std::string_view name, std::string_view value);
-  // One more reference for somebody who holds one.
+  // Adds a reference. The caller must already hold one.
   void acquire(LabelId id) { entry(id).references.fetch_add(1, std::memory_order_relaxed); }
   void release(LabelId id);
 
@@ -58,7 +58,7 @@ class LabelPool {
  private:
   struct Entry {
     std::atomic<uint32_t> references;
-    char text[4];  // The encoding; goes on behind the struct.
+    char text[4];  // The encoded pair, which extends past the end of the struct.
   };
   struct Shard;
   static constexpr size_t shard_count = 16;
@@ -71,7 +71,7 @@ class LabelPool {
   Arena arena_;
   uint64_t seed_;
   std::vector<std::unique_ptr<Shard>> shards_;  // The index is the upper bits of the hash.
-  mutable Mutex heap_mutex_;                    // Taken after a shard's.
+  mutable Mutex heap_mutex_;                    // Locked after a shard's mutex.
   ArenaHeap heap_ GUARDED_BY(heap_mutex_){arena_};
 };
 

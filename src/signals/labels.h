@@ -25,17 +25,17 @@ inline constexpr std::string_view metric_name_label = "__name__";
 class LabelSet {
  public:
   LabelSet() = default;
-  // Sorts; of several labels with one name the last one stays.
+  // Sorts the labels. Of several with one name, the last one stays.
   explicit LabelSet(std::vector<Label> labels);
   // From labels that are sorted by name without repetition.
   static LabelSet from_sorted(std::span<const Label> labels);
-  // Does the same, but the result shares the text of the labels that this set has too.
+  // Like from_sorted(), but shares the text of the labels that this set has too.
   LabelSet changed_to(std::span<const Label> labels) const;
 
   size_t size() const { return data_ ? header().count : 0; }
   bool empty() const { return size() == 0; }
   Label operator[](size_t index) const;
-  // The value; empty if there is no such label.
+  // Returns the label's value, or an empty text if there is no such label.
   std::string_view get(std::string_view name) const;
   // Returns the index of the label, or size().
   size_t find(std::string_view name) const;
@@ -54,7 +54,7 @@ class LabelSet {
   // In one allocation: the header, the ends of names and values in the text, the text.
   struct Header {
     uint32_t count : 31;
-    uint32_t is_overlay : 1;  // The header then begins an Overlay instead.
+    uint32_t is_overlay : 1;  // If set, the header is the start of an Overlay.
   };
   struct Overlay;
   struct Ends {
@@ -70,10 +70,9 @@ class LabelSet {
   std::shared_ptr<const std::byte[]> data_;
 };
 
-// {a="1", b="2"}; the labels in the given order.
+// Formats the labels as {a="1", b="2"}, in the given order.
 std::string describe(std::span<const Label> labels);
-// The same for messages about what came from outside: without the rest of long texts and many
-// labels.
+// Like describe(), but cuts long texts and long lists, for messages about untrusted input.
 std::string describe_briefly(std::span<const Label> labels);
 
 // A label set under construction: sorted by name, small, and free of allocations in a loop that
@@ -88,7 +87,7 @@ class LabelBuilder {
   void reset(std::span<const Label> labels = {});
 
   std::span<const Label> labels() const { return labels_; }
-  // The value; empty if there is no such label.
+  // Returns the label's value, or an empty text if there is no such label.
   std::string_view get(std::string_view name) const;
   bool has(std::string_view name) const;
   // Adds or replaces the label; an empty value removes it.
@@ -109,7 +108,7 @@ class LabelBuilder {
   std::vector<Label>::iterator lower_bound(std::string_view name);
 
   std::vector<Label> labels_;
-  std::vector<std::unique_ptr<char[]>> blocks_;  // All but the last are full.
+  std::vector<std::unique_ptr<char[]>> blocks_;  // All blocks but the last are full.
   size_t block_used_ = 0;
   size_t block_size_ = 0;
 };

@@ -19,7 +19,7 @@ struct LogEntry {
   // can be remembered by slot() and uid(). Consecutive entries usually have the same.
   const Series* labels = nullptr;
   int64_t timestamp_ns = 0;
-  std::string_view line;  // Without its line break.
+  std::string_view line;  // The line without its line break.
   std::span<const Label> structured_metadata;
   std::span<const Label> parsed;
 };
@@ -32,8 +32,9 @@ struct LogBatch {
   // A component that keeps entries also keeps this until they are durable. Null if no source waits
   // for it.
   DeliveryPointer delivery;
-  int64_t read_at_ns = 0;  // When the source read them; 0: unknown.
-  // The source has kept them for certain destinations, and checks those before each attempt.
+  int64_t read_at_ns = 0;  // When the source read the entries; 0 if unknown.
+  // The source has stored the entries for certain destinations, which it checks before each
+  // attempt.
   bool is_stored = false;
 
   bool empty() const { return entries.empty(); }

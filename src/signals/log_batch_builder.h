@@ -26,13 +26,13 @@ class LogBatchBuilder {
     return {.entries = entries_, .delivery = std::move(delivery), .read_at_ns = read_at_ns};
   }
 
-  // Each keeps something until clear(): a reference to a label set,
+  // Holds a reference to the label set until clear().
   const Series* hold(SeriesRef labels);
-  // a copy of a text,
+  // Returns a copy of the text, valid until clear().
   std::string_view keep(std::string_view text);
-  // a copy of labels with their texts,
+  // Returns a copy of the labels and their texts, valid until clear().
   std::span<const Label> keep(std::span<const Label> labels);
-  // and a copy of only the array of labels, whose texts live long enough anyway.
+  // Copies only the array of labels, for labels whose texts live long enough anyway.
   std::span<const Label> keep_array(std::span<const Label> labels);
 
  private:
@@ -44,9 +44,9 @@ class LogBatchBuilder {
   };
   std::vector<LogEntry> entries_;
   std::vector<SeriesRef> held_;
-  std::vector<Block> blocks_;  // Up to `block_` in use; larger ones come later.
+  std::vector<Block> blocks_;  // In use up to index `block_`; later blocks are larger.
   size_t block_ = 0;
-  size_t used_ = 0;  // The used part of that block.
+  size_t used_ = 0;  // The bytes used in the current block.
 };
 
 }  // namespace alloy

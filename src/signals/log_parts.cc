@@ -22,7 +22,7 @@ size_t part_bytes_max(const LogBatch& batch) {
 }
 
 struct Cuts {
-  std::vector<size_t> ends;  // These are the ends of all parts but the last.
+  std::vector<size_t> ends;  // The end positions of all parts but the last.
   otlp::Digest sizes;
 };
 
@@ -70,7 +70,7 @@ Result<> take_in_parts(const void* receiver, const LogBatch& batch,
       return take(part, number == 0 ? BatchPart::first : BatchPart::later);
     });
     if (!taken && taken.error().kind() != ErrorKind::invalid) return taken;
-    // Lines that are refused for good mustn't take the later ones with them.
+    // Permanently refused lines must not cause the later lines to be dropped too.
     if (!taken) all = std::move(taken);
     rest.admit();
   }

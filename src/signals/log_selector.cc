@@ -110,7 +110,7 @@ Result<> LogSelectorParser::scan_string() {
   if (at() != quote || place_ >= text_.size()) return error("literal not terminated");
   step();
   const std::string_view literal = text_.substr(start, place_ - start);
-  if (quote != '"') {  // What the scanner calls by other names counts as an identifier.
+  if (quote != '"') {  // Literals with other quotes count as identifiers.
     token_ = Token::identifier;
     value_ = literal;
     return {};

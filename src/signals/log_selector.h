@@ -16,7 +16,7 @@ namespace alloy {
 
 class LogSelector {
  public:
-  // "parse error at line 1, col 9: syntax error: unexpected IDENTIFIER, expecting ..."
+  // Errors read like "parse error at line 1, col 9: syntax error: unexpected IDENTIFIER, ...".
   static Result<LogSelector> parse(std::string_view text);
 
   enum class Operation : unsigned char { equal, not_equal, matches, not_matches };

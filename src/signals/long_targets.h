@@ -1,4 +1,4 @@
-// The limits for targets, which may repeat a long text, each in memory of its own.
+// Limits the memory of targets, each of which may hold its own copy of a long text.
 #pragma once
 
 #include <cstddef>
@@ -39,10 +39,10 @@ inline bool admit_target(size_t& long_bytes, size_t bytes, size_t former_bytes =
 // of targets, or for a long label on each of them, in loops that make many TargetBuilders.
 class TargetAllowance {
  public:
-  // Whoever opens a scope catches this, and fails with refusal().
+  // The code that opens a Scope must catch this exception and fail with refusal().
   struct Exceeded : std::bad_alloc {};
 
-  // The targets that this thread builds count while it lives.
+  // While a Scope lives, the targets that this thread builds are charged to the allowance.
   class Scope {
    public:
     explicit Scope(TargetAllowance* allowance) : outer_(std::exchange(current_, allowance)) {}
@@ -54,7 +54,7 @@ class TargetAllowance {
     TargetAllowance* const outer_;
   };
 
-  // These two throw if the bytes don't fit, and do nothing outside a scope.
+  // require() and take() throw if the bytes don't fit, and do nothing outside a Scope.
   static void require(uint64_t bytes) {
     if (current_ != nullptr && current_->taken_ + bytes > bytes_max()) throw Exceeded();
   }

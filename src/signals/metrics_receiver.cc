@@ -52,10 +52,10 @@ bool MetricsFanout::takes_inexact_counts() const {
 }
 
 Result<> MetricsFanout::receive(const MetricBatch& batch) {
-  if (!has_receivers()) return pass(batch);  // For who watches.
+  if (!has_receivers()) return pass(batch);  // Live debugging still sees the batch.
   const auto start = std::chrono::steady_clock::now();
   auto result = pass(batch);
-  if (result || !batch.delivery)  // Otherwise, the batch comes again.
+  if (result || !batch.delivery)  // A refused batch with a delivery is counted on its retry.
     forwarded_.add(static_cast<double>(batch.samples.size() + batch.histograms.size()));
   latency_.observe(std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
   return result;

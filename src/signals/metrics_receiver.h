@@ -38,7 +38,7 @@ class MetricsFanout : public Fanout<MetricBatch> {
 
   void set_receivers(std::vector<MetricsReceiverPointer> receivers);
   Result<> receive(const MetricBatch& batch);
-  // Tells whether all receivers do (CountTolerance).
+  // Tells whether all receivers accept histograms with inexact counts (CountTolerance).
   bool takes_inexact_counts() const;
 
  private:

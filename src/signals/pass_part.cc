@@ -7,12 +7,12 @@ namespace alloy {
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
                    const std::function<Result<>()>& send) {
   if (whole == nullptr) return send();
-  // Their addresses stand for the numbers.
+  // The address of each array element identifies one part number.
   static constexpr std::array<char, PartName::numbers_max> marks = {};
   const void* const mark = name.number < marks.size() ? &marks[name.number] : nullptr;
   if (mark != nullptr && whole->is_taken_by(name.receiver, mark)) return {};
   {
-    // The receiver may be a fan-out, which numbers its outputs from the other end.
+    // Parts count down from SIZE_MAX, because the receiver may be a fan-out that counts up from 0.
     const Delivery::Fork fork(whole.get(), name.receiver, SIZE_MAX - name.number);
     TRY(send());
   }

@@ -31,7 +31,7 @@ struct IngestDetails {
 
 // Borrowed from the sender for the length of the call.
 struct ProfileBatch {
-  std::span<const Label> labels;  // Sorted by name.
+  std::span<const Label> labels;  // The series' labels, sorted by name.
   std::span<const RawProfile> profiles;
   // Only set for an `/ingest` request, whose body is a single profile.
   const IngestDetails* ingest = nullptr;

@@ -16,7 +16,7 @@ struct CapsuleTraits<ProfilesReceiver> {
   static constexpr std::string_view implementation_name = name;
 };
 
-// These receivers are shown by their type alone.
+// The API shows profile receivers by their type alone, without a name.
 template <>
 inline std::string ExportedReceiver<ProfileBatch>::capsule_display() const {
   return {};

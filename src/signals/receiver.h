@@ -21,8 +21,8 @@
 
 namespace alloy {
 
-// The way into a receiver. A reload makes callers wait there while it changes several components
-// of a chain (runtime/reload/standstill.h).
+// The gate in front of a receiver. A reload makes callers wait at it while it changes several
+// components of a chain (runtime/reload/standstill.h).
 class ReceiverDoor {
  public:
   // Makes other threads wait until release(). Returns when those that were inside have left, or
@@ -36,16 +36,16 @@ class ReceiverDoor {
   template <class Batch>
   friend class ExportedReceiver;
 
-  // The marks share a byte, so that a batch reads only one value.
+  // The flags share a byte, so that each batch reads only one value.
   static constexpr unsigned char closed = 1;
   static constexpr unsigned char held = 2;
 
   static bool is_holding_thread();
-  // After a second, it ends the hold for all callers.
+  // Waits for release(). After one second, it ends the hold for all callers.
   void wait_for_release();
 
   std::atomic<unsigned char> marks_ = 0;
-  SharedMutex inside_;  // Each call of take() holds it for reading.
+  SharedMutex inside_;  // Each call of take() holds this mutex for reading.
 };
 
 // Takes batches. What a component exports as `receiver` and others list in `forward_to`. A batch is
@@ -87,7 +87,7 @@ class Fanout {
   // Takes effect with the next batch. Null receivers are left out.
   void set_receivers(std::vector<ReceiverPointer<Batch>> receivers);
   bool has_receivers() const { return !receivers()->empty(); }
-  // Shown every batch before it is handed on. Set before the first one comes.
+  // The observer sees every batch before it is passed on. Set it before the first batch.
   void set_observer(std::function<void(const Batch&)> observer) { observer_ = std::move(observer); }
   // The joined errors of all receivers that failed. The kind is `invalid` only if all of them had
   // it, and `full` if the others were full. An empty batch isn't passed on.
@@ -99,7 +99,7 @@ class Fanout {
  private:
   struct Output {
     ReceiverPointer<Batch> receiver;
-    size_t number = 0;  // It is part of a batch's way, and stays when other receivers change.
+    size_t number = 0;  // Part of a batch's way(); stays when other receivers change.
   };
   using Receivers = std::shared_ptr<const std::vector<Output>>;
 
@@ -176,7 +176,7 @@ void Fanout<Batch>::set_receivers(std::vector<ReceiverPointer<Batch>> receivers)
     if (const auto same = std::ranges::find_if(next, stays); same != next.end())
       same->number = former.number;
   }
-  // A new receiver gets the lowest free number, so it carries on for one that it replaces.
+  // A new receiver gets the lowest free number, so it inherits that of a receiver it replaces.
   size_t free = 0;
   for (Output& output : next) {
     while (std::ranges::find(next, free, &Output::number) != next.end()) ++free;
@@ -241,7 +241,8 @@ Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
         return fail(name_ + " has exited", ErrorKind::stopped);
       if (marks == 0 || ReceiverDoor::is_holding_thread()) return take(batch);
     }
-    // Its source has checked where it goes, and has to check that again after the reload.
+    // The source of a stored batch has checked its destinations, and must do so again after the
+    // reload.
     if constexpr (requires { batch.is_stored; }) {
       if (batch.is_stored) return std::unexpected(Error::postponed(name_ + " is being changed"));
     }
@@ -251,7 +252,7 @@ Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
 
 template <class Batch>
 void ExportedReceiver<Batch>::close() {
-  door_.marks_ |= ReceiverDoor::closed;  // First, no new calls are accepted.
+  door_.marks_ |= ReceiverDoor::closed;  // Closing first stops new calls from being accepted.
   const WriteLock everybody_left(door_.inside_);
 }
 

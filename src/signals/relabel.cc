@@ -20,7 +20,7 @@ namespace {
 
 // Each rule can double a label. No backend takes one of this size.
 constexpr size_t label_bytes_max = 16 << 20;
-// Written labels stay in memory until the last rule is done, so the rules that write share this.
+// Written labels stay in memory until the last rule is done, so all rules share this limit.
 constexpr size_t written_bytes_max = 256 << 20;
 
 bool is_name_start(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
@@ -218,7 +218,7 @@ uint64_t md5_tail(std::string_view text) {
   return value;
 }
 
-// The character properties of Unicode, which glibc has built in under this name.
+// Returns glibc's built-in C.UTF-8 locale, which has Unicode's character properties.
 locale_t unicode() {
   static const locale_t locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
   ASSERT(locale != nullptr);

@@ -40,13 +40,13 @@ constexpr auto enum_names(RelabelAction) {
                     EnumName{uppercase, "uppercase"}};
 }
 std::string enum_error(RelabelAction, std::string_view text);
-// "replace", "labelmap", …
+// Returns the action's name in the configuration, such as "replace" or "labelmap".
 std::string_view name_of(RelabelAction action);
 
 // The label names that `replace` may create. Metrics keep the old rules, while targets accept any
 // name.
 enum class LabelNameRules : uint8_t { legacy, utf8 };
-// [a-zA-Z_][a-zA-Z0-9_]*
+// Tells whether the name matches [a-zA-Z_][a-zA-Z0-9_]*.
 bool is_legacy_label_name(std::string_view name);
 
 // One `rule` block.
@@ -82,14 +82,14 @@ struct RelabelRule {
 // export as `rules`.
 class RelabelRules {
  public:
-  // From validated rules.
+  // The rules must have been validated.
   explicit RelabelRules(std::vector<RelabelRule> rules = {});
   ~RelabelRules();
 
   // Applies the rules in order. False: the labels are dropped (and are in an unspecified state).
   bool apply(LabelBuilder& labels, LabelNameRules names = LabelNameRules::legacy) const;
 
-  // The same, and tells which rules did something: how many were reached, how the labels changed.
+  // Records what one rule did, for the variant of apply() that traces the rules it reaches.
   struct Step {
     size_t rule = 0;
     bool changed = false;
@@ -113,7 +113,7 @@ class RelabelRules {
   static void map_labels(const RelabelRule& rule, const Compiled& compiled, LabelBuilder& labels);
 
   std::vector<RelabelRule> rules_;
-  std::vector<Compiled> compiled_;  // One a rule.
+  std::vector<Compiled> compiled_;  // One element per rule.
 };
 
 using RelabelRulesPointer = std::shared_ptr<const RelabelRules>;

@@ -1,4 +1,4 @@
-// The cache by slots.
+// Caches the results of relabelling, indexed by each series' slot.
 #include "signals/relabel_cache.h"
 
 #include <algorithm>

@@ -13,7 +13,7 @@
 
 namespace alloy {
 
-// Series with more labels than this aren't cached, or a few requests could hold gigabytes.
+// Series whose labels take more bytes aren't cached, or a few requests could hold gigabytes.
 inline constexpr size_t cached_label_bytes_max = 16 << 10;
 
 // Not thread-safe; the owner has a lock around it.
@@ -45,8 +45,7 @@ class RelabelCache {
   void reset(RelabelRulesPointer rules, LabelSet extra = {},
              Unlabelled unlabelled = Unlabelled::dropped);
 
-  // The same for anything else that is done to the labels of a series; those that are left without
-  // any are dropped.
+  // Like reset(), for any other change of labels. Series that end up without labels are dropped.
   void reset_to(std::function<void(LabelBuilder&)> transform);
 
   // Returns the series after relabelling, or null if the rules drop it. Valid until the next
@@ -58,7 +57,7 @@ class RelabelCache {
   void mark_unused();
   // Deletes forgotten results, which must no longer be in use.
   void release_forgotten();
-  // The latter two at once, for users with only one thread.
+  // Combines mark_unused() and release_forgotten(), for users with only one thread.
   void sweep(bool and_unused) {
     if (and_unused) mark_unused();
     release_forgotten();
@@ -74,7 +73,7 @@ class RelabelCache {
   struct Entry {
     uint64_t uid = 0;  // The uid of the series before relabelling; 0 means that the entry is empty.
     SeriesNumber result = no_series;
-    uint32_t last_used = 0;  // The period.
+    uint32_t last_used = 0;  // The value of `period_` at the last use.
   };
   bool apply_rules();
   const Series* compute(Entry& entry, const Series& series);
@@ -87,7 +86,7 @@ class RelabelCache {
   Unlabelled unlabelled_ = Unlabelled::dropped;
   SlotTable<Entry> entries_;
   std::vector<SeriesNumber> forgotten_;
-  std::vector<uint32_t> long_slots_;  // Their entries end with the batches that are under way.
+  std::vector<uint32_t> long_slots_;  // Series with long labels, cached only for current batches.
   uint32_t period_ = 0;               // Counts the calls of mark_unused().
   size_t size_ = 0;
   Counts counts_;

@@ -30,7 +30,7 @@ struct alignas(64) SeriesStore::Shard {
   }
 
   mutable Mutex mutex;  // Also guards `next_` in its series.
-  // A power of two.
+  // The number of buckets is a power of two.
   std::vector<SeriesNumber> buckets GUARDED_BY(mutex) = std::vector<SeriesNumber>(16);
   size_t size GUARDED_BY(mutex) = 0;
 };
@@ -114,7 +114,7 @@ Series& SeriesStore::create(std::span<const uint8_t> labels) {
 
 // Frees a series that is in no bucket any more.
 void SeriesStore::destroy(Series& series) {
-  const MemoryClaim::Shield shield;  // Destructors come here.
+  const MemoryClaim::Shield shield;  // Destructors call this, so it must not throw.
   for (const LabelId label : series.labels()) pool_.release(label);
   const MutexLock lock(heap_mutex_);
   // A slot whose generations are used up stays empty, or uids would come again.

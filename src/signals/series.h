@@ -49,7 +49,7 @@ class Series {
   SeriesNumber next_;  // The next series in the same bucket of the store's table.
   uint32_t slot_;
   uint32_t generation_;
-  uint8_t labels_[4];  // Goes on behind the struct.
+  uint8_t labels_[4];  // The label ids, which extend past the end of the struct.
 };
 
 // A counted reference. Bulk holders count by hand with acquire() and release() instead.
@@ -92,9 +92,9 @@ class SeriesStore {
 
   // The series with these labels: sorted by name, no name twice, no empty value.
   SeriesRef intern(std::span<const Label> labels);
-  // The same from pairs of this store's pool, which keep their references.
+  // Like intern(), for label ids of this store's pool. The caller keeps its references to them.
   SeriesRef intern_ids(std::span<const LabelId> labels);
-  // Another reference for somebody who holds one.
+  // Returns another reference. The caller must already hold one.
   SeriesRef share(const Series& series) {
     acquire(series);
     return {*this, series};
@@ -118,7 +118,7 @@ class SeriesStore {
   std::vector<Label> labels_of(const Series& series) const;
   // The value of a label; empty if the series doesn't have it.
   std::string_view label(const Series& series, std::string_view name) const;
-  // {__name__="up", job="x"}
+  // Formats the labels, as in {__name__="up", job="x"}.
   std::string describe(const Series& series) const;
 
   size_t size() const;
@@ -153,9 +153,9 @@ class SeriesStore {
   uint64_t seed_;
   std::vector<std::unique_ptr<Shard>> shards_;  // The index is the upper bits of the hash.
   std::atomic<uint32_t> slots_ = 0;
-  mutable Mutex heap_mutex_;  // Taken after a shard's.
+  mutable Mutex heap_mutex_;  // Locked after a shard's mutex.
   ArenaHeap heap_ GUARDED_BY(heap_mutex_){arena_};
-  std::deque<FreeSlot> free_slots_ GUARDED_BY(heap_mutex_);  // It grows without a copy.
+  std::deque<FreeSlot> free_slots_ GUARDED_BY(heap_mutex_);  // A deque grows without copying.
 };
 
 }  // namespace alloy

@@ -40,7 +40,7 @@ class TargetCapsule final : public Capsule {
 
 Converted<std::string> to_label_value(const Value& value);
 
-// Lists and objects as Go prints them, which is what their users get to see in Grafana Alloy.
+// Formats lists and objects as Go prints them, which is what Grafana Alloy shows.
 Converted<std::string> describe_elements(const Value& value) {
   std::string out;
   if (value.is_array()) {
@@ -67,7 +67,7 @@ Converted<std::string> to_label_value(const Value& value) {
   if (value.is_boolean()) return std::string(value.as_boolean() ? "true" : "false");
   if (value.is_null()) return std::string("<nil>");
   if (value.is_array() || value.to_object() != nullptr) return describe_elements(value);
-  return to_text(value);  // Numbers, and secrets that are none; refuses everything else.
+  return to_text(value);  // Converts numbers and non-secret optional secrets; refuses the rest.
 }
 
 // Returns the type of a simple value in Grafana Alloy's words, or an empty text.
@@ -193,7 +193,7 @@ ArrayPointer Targets::concatenate(std::span<const ArrayPointer> parts) const {
       origins.insert(origins.end(), targets->origins_.begin(), targets->origins_.end());
       continue;
     }
-    // A list that is written out, say: joined as targets only if everything in it is one.
+    // Any other list, such as a literal, is joined as targets only if all its elements are targets.
     const auto converted = to_targets(Value::array(part));
     if (!converted) return nullptr;
     all.insert(all.end(), (*converted)->targets_.begin(), (*converted)->targets_.end());

@@ -42,8 +42,8 @@ enum class ExpressionKind : uint8_t {
 struct Expression {
   ExpressionKind kind;
   uint16_t height = 1;  // Levels of nodes below and including this one; see nesting_max.
-  Position start;       // The first character.
-  Position end;         // The last character.
+  Position start;       // The position of the first character.
+  Position end;         // The position of the last character.
 
   Span span() const { return {start, end}; }
 };
@@ -58,7 +58,7 @@ struct LiteralExpression : Expression {
   std::string_view text;
 };
 
-// [a, b]
+// An array literal: [a, b]
 struct ArrayExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::array;
   std::span<const Expression* const> elements;
@@ -71,26 +71,26 @@ struct ObjectField {
   const Expression* value = nullptr;
 };
 
-// {a = 1, "b" = 2}
+// An object literal: {a = 1, "b" = 2}
 struct ObjectExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::object;
   std::span<const ObjectField> fields;
 };
 
-// name
+// An expression that consists of a single name.
 struct IdentifierExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::identifier;
   Identifier identifier;
 };
 
-// value.name
+// A member access: value.name
 struct AccessExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::access;
   const Expression* value;
   Identifier name;
 };
 
-// value[index]
+// An index operation: value[index]
 struct IndexExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::index;
   const Expression* value;
@@ -98,7 +98,7 @@ struct IndexExpression : Expression {
   Position left_bracket;
 };
 
-// value(arguments...)
+// A function call: value(arguments...)
 struct CallExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::call;
   const Expression* value;
@@ -106,15 +106,15 @@ struct CallExpression : Expression {
   Position left_paren;
 };
 
-// !value, -value
+// A unary operation: !value or -value
 struct UnaryExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::unary;
   TokenKind operation;
   const Expression* value;
 };
 
-// left + right
-// Code that walks a tree handles a chain of them in a loop: see chain_of().
+// A binary operation such as left + right. Code that walks a tree handles a chain of them in a
+// loop: see chain_of().
 struct BinaryExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::binary;
   TokenKind operation;
@@ -123,13 +123,13 @@ struct BinaryExpression : Expression {
   const Expression* right;
 };
 
-// (inner)
+// An expression in parentheses: (inner)
 struct ParenExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::paren;
   const Expression* inner;
 };
 
-// if condition then when_true else when_false
+// A conditional expression: if condition then when_true else when_false
 struct ConditionalExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::conditional;
   const Expression* condition = nullptr;
@@ -148,7 +148,7 @@ struct LoopExpression : Expression {
   const Expression* collection = nullptr;
   const Expression* key = nullptr;  // Null if the loop makes a list.
   const Expression* value = nullptr;
-  const Expression* condition = nullptr;  // May be null.
+  const Expression* condition = nullptr;  // Null if the loop has no `if`.
   Position for_position = {};
   Position in_position = {};
   Position colon_position = {};
@@ -168,25 +168,25 @@ struct Statement {
 
 using Body = std::span<const Statement* const>;
 
-// name = value
+// An attribute statement: name = value
 struct AttributeStatement : Statement {
   static constexpr auto node_kind = StatementKind::attribute;
   Identifier name;
   const Expression* value;
 };
 
-// name "label" { body }
+// A block statement: name "label" { body }
 struct BlockStatement : Statement {
   static constexpr auto node_kind = StatementKind::block;
   std::string_view name;    // All parts, joined by dots.
   std::string_view label;   // The label without quotes; empty if there is none.
   Position label_position;  // The position of the opening quote; invalid if there is no label.
-  Position left_curly;      // The right one is `end`.
+  Position left_curly;      // The closing brace is at `end`.
   Body body;
 
-  // The characters of the name.
+  // Returns the source range of the block's name.
   Span name_span() const { return {start, start.plus(static_cast<uint32_t>(name.size()) - 1)}; }
-  // From the name to the opening curly.
+  // Returns the source range from the name to the opening brace.
   Span header_span() const { return {start, left_curly}; }
 };
 
@@ -200,7 +200,7 @@ struct Comment {
 // Comments that nothing stands between, not even an empty line.
 using CommentGroup = std::span<const Comment>;
 
-// A parsed text. Moves nowhere and copies nowhere: see parse_file.
+// A parsed text. It can't be moved or copied; see parse_file.
 class File {
  public:
   explicit File(SourcePointer source) : source_(std::move(source)) {}

@@ -55,7 +55,7 @@ class Diagnostics {
 
   bool empty() const { return list_.empty(); }
   size_t size() const { return list_.size(); }
-  // It includes those that weren't kept.
+  // Returns the number of diagnostics, including those that weren't kept.
   size_t count() const { return list_.size() + left_out_; }
   bool has_errors() const;
   auto begin() const { return list_.begin(); }
@@ -64,9 +64,9 @@ class Diagnostics {
   auto end() { return list_.end(); }
   const Diagnostic& operator[](size_t index) const { return list_[index]; }
 
-  // The first one, and " (and N more diagnostics)" if there are more.
+  // Returns the first diagnostic, plus " (and N more diagnostics)" if there are more.
   std::string summary() const;
-  // All of them, joined by "; "; of more than 100, these and how many there are.
+  // Joins the diagnostics with "; ". Beyond the first 100, it only gives their number.
   std::string to_string() const;
   // The summary as an error, for callers that report one sentence.
   Error to_error() const { return Error(summary(), ErrorKind::invalid); }
@@ -75,7 +75,7 @@ class Diagnostics {
   void add(Diagnostic diagnostic, size_t most);
 
   std::vector<Diagnostic> list_;
-  size_t warnings_ = 0;  // These are in the list.
+  size_t warnings_ = 0;  // The number of warnings in `list_`.
   size_t left_out_ = 0;
 };
 

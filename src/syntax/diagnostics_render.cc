@@ -62,7 +62,7 @@ class RangeRenderer {
   // The visible part of a line.
   struct Part {
     std::string_view text;
-    size_t begin = 0;  // Bytes of the line before it.
+    size_t begin = 0;  // The offset of this part in the line.
     bool is_cut = false;
   };
 

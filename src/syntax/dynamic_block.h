@@ -17,7 +17,7 @@ inline bool is_dynamic(const BlockStatement& block) { return block.name == "dyna
 // Tells whether there is such a block at any depth.
 bool has_dynamic_block(Body body);
 
-// Its parts belong to the file of the block.
+// A parsed dynamic block. It points into the syntax tree of the block's file.
 struct DynamicBlock {
   struct BlockError {
     Span span;
@@ -26,9 +26,9 @@ struct DynamicBlock {
   static std::expected<DynamicBlock, BlockError> read(const BlockStatement& block);
 
   const Expression* for_each = nullptr;
-  const Expression* label = nullptr;  // Null if the generated blocks have none.
+  const Expression* label = nullptr;  // Null if the generated blocks have no label.
   std::string_view iterator;          // The name of the element in `label` and in the content.
-  // The content under the name that it generates. Its label only says whether there is one.
+  // The `content` block, named like the blocks to generate. Its label is only a placeholder.
   BlockStatement generated = {};
 };
 

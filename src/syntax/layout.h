@@ -15,20 +15,20 @@ class Layout {
  public:
   // Makes room for a text of about this size.
   void reserve(size_t bytes);
-  // Depth or one long name adds blanks to any number of lines. Those beyond a limit are left out.
+  // Raises the limit on padding, which deep nesting or one long name can add to every line.
   void allow_blanks(size_t count) { blanks_left_ += count; }
   bool lacks_blanks() const { return blanks_left_ == 0; }
 
   // Text without line ends and tabs.
   void text(std::string_view text) { pending_ += text; }
-  // Text of which every character counts: blanks and line ends in it are the reader's.
+  // Writes text unchanged: its blanks and line ends aren't treated as layout.
   void verbatim(std::string_view text);
-  // The same, and its line ends start new lines (in a comment they don't: it is one wide cell).
+  // Like verbatim(), but line ends start new lines. (A comment is one wide cell instead.)
   void verbatim_lines(std::string_view text);
 
   // Ends the cell. A run of empty cells at the start of a line is written as tabs.
   void tab() { end_cell(/*is_soft=*/false); }
-  // The same for a column that vanishes if all its cells are empty.
+  // Like tab(), for a column that vanishes if all its cells are empty.
   void soft_tab() { end_cell(/*is_soft=*/true); }
   void indent(uint32_t tabs);
   void end_line();
@@ -41,11 +41,11 @@ class Layout {
  private:
   struct Cell {
     uint32_t size;
-    uint32_t width;  // In characters.
+    uint32_t width;  // The cell's width in characters.
     bool is_soft;
   };
   struct Line {
-    uint32_t first_cell;  // Its cells reach to the first one of the next line.
+    uint32_t first_cell;  // The line's cells end at the next line's first cell.
     uint32_t text;        // The offset of its text in pending_.
     bool keeps_trailing_blanks;
   };

@@ -30,7 +30,7 @@ class TokensBehind {
   std::pmr::monotonic_buffer_resource memory_;
   Diagnostics ignored_;
   Scanner scanner_;
-  uint32_t offset_ = 0;  // That of the last token.
+  uint32_t offset_ = 0;  // The offset of the last token.
 };
 
 bool is_operand(TokenKind kind) {
@@ -71,7 +71,7 @@ bool begins_conditional(const Source& source, Position word, uint64_t& bytes_rea
   TokensBehind tokens(source, word);
   const Token first = tokens.next();
   if (is_operand(first.kind) || first.kind == TokenKind::logical_not) return true;
-  // These could also call or index a value with the name `if`, or subtract from it.
+  // A bracket or minus could also call, index or subtract from a value named `if`.
   if (!is_opening(first.kind) && first.kind != TokenKind::minus) return false;
   const bool has_then = is_followed_by_then(first, tokens);
   bytes_read += tokens.offset() - word.offset;

@@ -28,7 +28,7 @@ std::string_view hint_behind_statement(TokenKind kind) {
   }
 }
 
-// The same for one behind the name of a block.
+// Returns a hint for tokens that people often write after a block's name by mistake.
 std::string_view hint_at_label(TokenKind kind) {
   switch (kind) {
     case TokenKind::identifier:
@@ -341,7 +341,7 @@ Diagnosed<FilePointer> build_tree(SourcePointer source, Parse parse_root, Span p
   return std::unexpected(std::move(diagnostics));
 }
 
-// A reload and the watcher parse a new file at the same time, and two ceilings fill the limit.
+// Large texts are parsed one at a time, or a reload and the watcher together could fill the memory.
 Mutex large_texts;
 
 // A tree can be fifty times the size of its text, so it has a ceiling under a memory limit.
@@ -354,7 +354,7 @@ Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root) {
   const uint64_t bytes_max = share - std::min<uint64_t>(4 * source->text.size(), share / 2);
   const auto attempt = [&] {
     auto tree = under_ceiling(bytes_max, [&] { return build_tree(source, parse_root); });
-    if (!tree) trim_heap();  // The next one may run on a thread that can't reuse this memory.
+    if (!tree) trim_heap();  // The next parse may run on a thread that can't reuse this memory.
     return tree;
   };
   auto parsed = [&] {

@@ -17,7 +17,7 @@ std::vector<const BinaryExpression*> chain_of(const BinaryExpression& last) {
 
 const Expression* Parser::make_binary(const Token& operation, const Expression* left,
                                       const Expression* right) {
-  // One more operator of a chain leads no deeper.
+  // A further operator in a chain doesn't increase the nesting depth.
   const bool continues_chain = left->kind == ExpressionKind::binary;
   const auto height = static_cast<uint16_t>(left->height - (continues_chain ? 1 : 0));
   return make_expression(BinaryExpression{{}, operation.kind, operation.position, left, right},
@@ -280,7 +280,7 @@ Position Parser::expect_arrow() {
   return place;
 }
 
-// The expression can't end at such a word, so a line may end before and behind it.
+// An expression can't end at a keyword like `then`, so line breaks are allowed around it.
 Position Parser::expect_word(std::string_view word) {
   const Token line_end = token_;
   skip_line_end();

@@ -6,14 +6,14 @@ namespace alloy::syntax {
 namespace {
 
 struct Piece {
-  size_t written = 1;  // In bytes of the literal.
-  size_t meant = 1;    // In bytes of its value.
+  size_t written = 1;  // The length in the literal, in bytes.
+  size_t meant = 1;    // The length in the decoded value, in bytes.
 };
 
 Piece first_piece(std::string_view written, bool is_raw) {
   if (is_raw) return {.meant = written[0] == '\r' ? size_t{0} : size_t{1}};
   if (written[0] != '\\') return {};
-  for (const size_t size : {2, 4, 6, 10}) {  // \n, \x0a or \012, \u000a, \U0000000a
+  for (const size_t size : {2, 4, 6, 10}) {  // Escape sizes: \n, \x0a or \012, \u000a, \U0000000a
     if (const auto meant = unescape(written.substr(0, size))) return {size, meant->size()};
   }
   return {};

@@ -7,7 +7,7 @@
 
 namespace alloy::syntax {
 
-// The literal must be a string. Beyond its value: its last character.
+// The literal must be a string. An offset beyond its value maps to its last character.
 Position place_in_literal(const LiteralExpression& literal, size_t value_offset);
 
 }  // namespace alloy::syntax

@@ -313,7 +313,7 @@ class Printer {
     if (writer_.has_comment_before(value.start)) may_be_unstable_ = true;
   }
 
-  // To be called behind a node of which `first_line` is the line it was started on.
+  // Call this after printing a node. `first_line` is the output line on which the node began.
   template <class Node>
   void note_lines(const Node& node, uint32_t first_line) {
     if (is_multi_line(node) != (writer_.lines() != first_line)) may_be_unstable_ = true;

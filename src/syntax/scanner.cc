@@ -40,7 +40,7 @@ bool is_ascii_name(unsigned char c) {
   return names[c];
 }
 
-// 16 for what is no digit, which is no digit of any base.
+// Returns 16 for a character that is no digit, since that is invalid in every base.
 uint32_t digit_value(char32_t c) {
   if (is_decimal(c)) return c - '0';
   const char32_t lower = c | 0x20;

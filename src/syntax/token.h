@@ -13,37 +13,37 @@ enum class TokenKind : uint8_t {
   end_of_file,
   comment,
   identifier,
-  number,         // 1234
-  floating,       // 12.5, 1e3
-  string,         // "text" or `raw text`
-  boolean,        // true, false
-  null,           // null
-  logical_or,     // ||
-  logical_and,    // &&
-  logical_not,    // !
-  assign,         // =
-  equal,          // ==
-  not_equal,      // !=
-  less,           // <
-  less_equal,     // <=
-  greater,        // >
-  greater_equal,  // >=
-  plus,           // +
-  minus,          // -
-  multiply,       // *
-  divide,         // /
-  modulo,         // %
-  power,          // ^
-  left_curly,     // {
-  right_curly,    // }
-  left_paren,     // (
-  right_paren,    // )
-  left_bracket,   // [
-  right_bracket,  // ]
-  comma,          // ,
-  dot,            // .
-  colon,          // Only in a loop: [for x in xs : x]
-  terminator,     // The line end that closes a statement.
+  number,    // An integer, such as 1234.
+  floating,  // A floating-point number, such as 12.5 or 1e3.
+  string,    // A string, written "text" or `raw text`.
+  boolean,   // The literal true or false.
+  null,
+  logical_or,     // The operator ||
+  logical_and,    // The operator &&
+  logical_not,    // The operator !
+  assign,         // The assignment sign =
+  equal,          // The operator ==
+  not_equal,      // The operator !=
+  less,           // The operator <
+  less_equal,     // The operator <=
+  greater,        // The operator >
+  greater_equal,  // The operator >=
+  plus,           // The operator +
+  minus,          // The operator -
+  multiply,       // The operator *
+  divide,         // The operator /
+  modulo,         // The operator %
+  power,          // The operator ^
+  left_curly,
+  right_curly,
+  left_paren,
+  right_paren,
+  left_bracket,
+  right_bracket,
+  comma,
+  dot,
+  colon,       // Only in a loop: [for x in xs : x]
+  terminator,  // The line end that closes a statement.
 };
 
 // Returns the name of the kind in diagnostics. For operators, this is also their text.

@@ -14,7 +14,7 @@ class TokenLocator {
  public:
   explicit TokenLocator(std::string_view source) : source_(source) {}
 
-  // The next token stands there, or further on.
+  // Tells the locator that the next token is at `place` or later.
   void skip_to(Position place) {
     if (place.offset > position_.offset) position_ = place;
   }

@@ -20,7 +20,7 @@ TokenWriter::TokenWriter(const File& file, Places places)
     : comments_(file.comments()), places_(places), source_(file.source()->text), locator_(source_) {
   const size_t size = file.source()->text.size();
   layout_.reserve(size + size / 4);
-  // Blanks don't count, so that printing a result again allows no more.
+  // The padding limit ignores the source's blanks, so formatting twice doesn't raise it.
   layout_.allow_blanks(2 * std::ranges::count_if(source_, [](unsigned char c) { return c > ' '; }));
 }
 

@@ -17,7 +17,7 @@ enum class Space : char {
   nothing,
   blank,
   align,           // Aligned with the same place in neighbouring lines.
-  comment_column,  // The same for a comment behind a line.
+  comment_column,  // Aligns trailing comments in neighbouring lines.
   new_line,
   new_run,  // A new line, before which alignment ends.
   indent,
@@ -26,10 +26,10 @@ enum class Space : char {
 
 // How the writer determines its position in the source.
 enum class Places : bool {
-  // From at(); between two calls from what was written. Tokens for which nobody calls at() may so
-  // change places with comments, which is part of the layout that users know.
+  // The position is set by at(), and estimated from the output in between. Other tokens may so swap
+  // places with comments, which is part of the layout that users know.
   estimated,
-  // It looks every token up, so comments stay between the same tokens.
+  // Every token is looked up in the source, so comments stay between the same tokens.
   exact,
 };
 
@@ -92,9 +92,9 @@ class TokenWriter {
   Places places_ = Places::estimated;
   std::string_view source_;
   TokenLocator locator_{""};
-  Place place_;                  // In the source, as well as it is known.
+  Place place_;                  // The best known position in the source.
   uint32_t last_line_ = 0;       // The line in the source where the last text ended.
-  bool is_place_known_ = false;  // Rather than estimated.
+  bool is_place_known_ = false;  // False if `place_` is only estimated.
   bool at_line_start_ = true;
   bool is_empty_ = true;
   bool dropped_new_run_ = false;

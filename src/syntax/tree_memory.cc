@@ -9,7 +9,7 @@ namespace alloy::syntax {
 namespace {
 
 constexpr size_t huge_page_bytes = size_t{2} << 20;
-// Below, a page more or less is worth more than a fault.
+// For smaller chunks, the memory that a huge page wastes outweighs the saved page faults.
 constexpr size_t large_bytes_min = 2 * huge_page_bytes;
 
 class TreeMemory final : public std::pmr::memory_resource {
@@ -40,7 +40,7 @@ void expect_to_be_written(void* memory, size_t bytes) {
   const auto start = std::bit_cast<uintptr_t>(memory);
   const uintptr_t aligned = (start + huge_page_bytes - 1) & ~(huge_page_bytes - 1);
   const size_t rest = bytes - (aligned - start);
-  // Without huge pages it is as slow as ever, and nothing else is different.
+  // If huge pages aren't available, only the speed-up is lost.
   ::madvise(std::bit_cast<void*>(aligned), rest, MADV_HUGEPAGE);
 }
 

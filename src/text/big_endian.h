@@ -7,7 +7,7 @@
 
 namespace alloy {
 
-// Only the last eight bytes count. No bytes are 0.
+// Only the last eight bytes count. An empty input gives 0.
 constexpr uint64_t from_big_endian(std::string_view bytes) {
   uint64_t number = 0;
   for (const char c : bytes) number = number << 8 | static_cast<unsigned char>(c);

@@ -47,14 +47,14 @@ class EvaluationBudget {
   }
   // Charges for memory that is about to be taken, and for the time to fill it.
   bool take_bytes(uint64_t bytes);
-  // These charge nothing, but spend the budget if it couldn't pay that much.
+  // These checks charge nothing, but mark the budget as spent if that much isn't left.
   bool require_steps(uint64_t steps);
   bool require_bytes(uint64_t bytes);
-  // The same for the size and depth of one value, which may share its memory with others.
+  // Checks the size and depth of one value without charging, since it may share its memory.
   bool require_size(uint64_t bytes, uint64_t depth);
-  // Looks at the stop and the clock now.
+  // Checks the stop token and the deadline now.
   bool look();
-  // Charges nothing, but counts towards the next look.
+  // Charges nothing, but brings the next check of the stop token and the deadline closer.
   bool pass_time(uint64_t steps) {
     next_look_ -= steps < next_look_ ? steps : next_look_;
     return take_steps(0);
@@ -100,7 +100,7 @@ class EvaluationBudget {
 // lists that make their elements on demand. It must not live across a co_await.
 class ThreadBudget {
  public:
-  // Null exempts the constants of our own code, whose users don't expect a failure.
+  // A null budget exempts our own constants, whose users don't expect a failure.
   explicit ThreadBudget(EvaluationBudget* budget);
   ~ThreadBudget();
   ThreadBudget(const ThreadBudget&) = delete;

@@ -66,7 +66,7 @@ std::string print_c(const char* format, int precision, double value) {
   return out;
 }
 
-// 0x1.8p+00
+// Formats the number in hexadecimal notation, such as 0x1.8p+00.
 std::string hexadecimal(const FormatFlags& flags, double value, bool upper) {
   std::string text =
       flags.has_precision ? print_c("%.*a", flags.precision, value) : fmt::format("{:a}", value);
@@ -76,7 +76,7 @@ std::string hexadecimal(const FormatFlags& flags, double value, bool upper) {
   return text;
 }
 
-// mantissa p exponent
+// Formats the number as an integer mantissa, "p" and a binary exponent.
 std::string binary(double value) {
   int exponent = 0;
   double fraction = std::frexp(value, &exponent);

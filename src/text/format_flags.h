@@ -14,7 +14,7 @@ struct FormatFlags {
   bool plus = false;
   bool minus = false;
   bool space = false;
-  bool sharp_v = false;  // %#v
+  bool sharp_v = false;  // Set for the directive %#v.
   bool has_width = false;
   bool has_precision = false;
   int width = 0;

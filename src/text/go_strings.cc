@@ -21,7 +21,7 @@ std::string convert(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   while (!text.empty()) {
-    if (static_cast<unsigned char>(text.front()) < 0x80) {  // Which ASCII stays.
+    if (static_cast<unsigned char>(text.front()) < 0x80) {  // ASCII maps to ASCII.
       out += static_cast<char>(change(static_cast<char32_t>(text.front())));
       text.remove_prefix(1);
     } else {

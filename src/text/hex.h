@@ -24,14 +24,14 @@ inline void append_hex(std::string_view bytes, std::string& out) {
     out += digits[byte & 15];
   }
 }
-// In lower case.
+// Returns the bytes as lower-case hexadecimal digits.
 inline std::string to_hex(std::string_view bytes) {
   std::string text;
   append_hex(bytes, text);
   return text;
 }
 
-// In either case; nothing if it is no whole number of bytes.
+// Accepts upper and lower case. Returns nothing for an odd length or an invalid digit.
 inline std::optional<std::string> from_hex(std::string_view text) {
   if (text.size() % 2 != 0) return std::nullopt;
   std::string bytes;

@@ -32,11 +32,11 @@ struct JsonNode::State {
     if (MemoryCeiling::is_set()) MemoryCeiling::count(untouched_bytes);
   }
 
-  int64_t untouched_bytes = 0;  // This part of the parser's memory doesn't count for a ceiling.
+  int64_t untouched_bytes = 0;  // Allocated but untouched, so no memory ceiling counts it.
   simdjson::dom::parser parser;
   element root;
   mutable std::string problem;                         // The first wrong type that was met.
-  mutable std::atomic<uint64_t> searched_members = 0;  // Only those of wide objects count.
+  mutable std::atomic<uint64_t> searched_members = 0;  // Only counted for wide objects.
 };
 
 namespace {
@@ -264,7 +264,7 @@ size_t count_json_values(std::string_view text) {
 constexpr uint64_t value_bytes = 128;
 
 Result<> check_memory_for(std::string_view text) {
-  // Large documents of real programs have names, so their values are far apart.
+  // Large real documents contain member names, so they have few values per byte.
   constexpr uint64_t values_base = 4'000'000;
   constexpr uint64_t text_bytes_per_value = 16;
   constexpr uint64_t bytes_min = 256 << 20;
@@ -316,7 +316,7 @@ Result<JsonDocument> JsonDocument::parse(std::string_view text) {
   if (error == simdjson::STRING_ERROR) error = parse(with_whole_characters(text));
   if (error == simdjson::NUMBER_ERROR)
     error = parse(with_usual_numbers(with_whole_characters(text)));
-  // The library has caught the refusal, which is no mistake of the text.
+  // simdjson has caught the memory ceiling's exception. The text isn't at fault, so it is rethrown.
   if (error == simdjson::MEMALLOC && MemoryCeiling::is_set()) throw MemoryCeiling::Reached();
   if (error != simdjson::SUCCESS)
     return fail(fmt::format("cannot parse JSON: {}", simdjson::error_message(error)),

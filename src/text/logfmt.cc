@@ -14,7 +14,7 @@ namespace {
 
 bool is_blank(char c) { return static_cast<unsigned char>(c) <= ' '; }
 
-// Tells whether the text can be read back: it is UTF-8, without the sign for what once wasn't.
+// Tells whether the text can be read back: it is UTF-8 without the replacement character U+FFFD.
 bool is_intact(std::string_view text) { return is_utf8(text) && !text.contains("\xef\xbf\xbd"); }
 
 // Returns the value of \uXXXX at the beginning, or -1.

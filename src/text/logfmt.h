@@ -9,11 +9,10 @@
 
 namespace alloy {
 
-// What `null` is when it is written: a text needs quotes, to tell it from no value.
+// Says how to write the text `null`. A string needs quotes, to tell it from a missing value.
 enum class LogfmtNull : unsigned char { quoted, plain };
 
-// Appends key=value to a line that `out` is, with quotes where it needs them, as Go's go-logfmt
-// does.
+// Appends key=value to the line in `out`, with quotes where needed, as Go's go-logfmt does.
 void append_logfmt_pair(std::string_view key, std::string_view value, std::string& out,
                         LogfmtNull null = LogfmtNull::quoted);
 
@@ -25,7 +24,7 @@ class LogfmtReader {
 
   struct Pair {
     std::string_view key;
-    std::string_view value;  // Empty if there is none.
+    std::string_view value;  // Empty if the key has no value.
   };
   // The next pair; none at the end, or at something malformed.
   bool next(Pair& pair);

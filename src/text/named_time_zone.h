@@ -1,4 +1,4 @@
-// Finds time zones that are named in data. A name that is none costs a search on disk, and data can
+// Finds time zones that are named in data. An unknown name costs a search on disk, and data can
 // repeat it with every record.
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace alloy {
 
-// Remembers which names are none. Only for one thread.
+// Remembers which names aren't time zones. It isn't thread-safe.
 class NamedTimeZones {
  public:
   using Load = std::function<Result<TimeZonePointer>(std::string_view name)>;
@@ -30,7 +30,7 @@ class NamedTimeZones {
   size_t avoided_ = 0;
 };
 
-// The same as TimeZone::load(), for names that come from data.
+// Works like TimeZone::load(), for names that come from data.
 Result<TimeZonePointer> find_named_time_zone(std::string_view name);
 
 }  // namespace alloy

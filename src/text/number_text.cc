@@ -49,7 +49,7 @@ void append_fixed(double value, std::string& out) {
     out.append(buffer, end);
     return;
   }
-  // d.ddde±xx, of which the digits are taken apart.
+  // The digits are taken from the scientific form d.ddde±xx.
   const auto end =
       std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific).ptr;
   std::string_view text(buffer, static_cast<size_t>(end - buffer));
@@ -96,7 +96,7 @@ void append_json_number(double value, std::string& out) {
   const auto end =
       std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific).ptr;
   std::string_view text(buffer, static_cast<size_t>(end - buffer));
-  // 1e-07 is 1e-7.
+  // The exponent loses its leading zero: 1e-07 becomes 1e-7.
   const size_t mark = text.find('e');
   out += text.substr(0, mark + 2);
   text.remove_prefix(mark + 2);
@@ -132,7 +132,7 @@ std::optional<double> parse_double(std::string_view text) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, format);
   if (end != text.data() + text.size()) return std::nullopt;
   if (error == std::errc::result_out_of_range) {
-    // Too small is nearly zero, too large is refused.
+    // A number that underflows becomes nearly zero; one that overflows is refused.
     const std::string prefix = format == std::chars_format::hex ? "0x" : "";
     value = std::strtod((prefix + std::string(text)).c_str(), nullptr);
     if (std::isinf(value)) return std::nullopt;

@@ -9,7 +9,7 @@
 
 namespace alloy {
 
-// This is less than what a budget allows for each byte of a text that was written out.
+// This is less than a budget allows per byte of input, so literal texts always fit.
 inline constexpr uint64_t parsed_bytes_per_byte = 24;
 
 inline Result<> charge_parsing(std::string_view text) {

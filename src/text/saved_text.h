@@ -7,7 +7,7 @@
 namespace alloy {
 
 struct SavedText {
-  std::string text;  // In UTF-8, without a byte order mark.
+  std::string text;  // The content in UTF-8, without a byte order mark.
   // The first line, from 1, that was not UTF-8 and was read as Windows-1252; 0 if there is none.
   // That encoding is a guess, so callers that can warn should do so.
   size_t guessed_line = 0;

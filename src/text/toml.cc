@@ -36,7 +36,7 @@ class Parser {
   void skip_blanks() {
     rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r"), rest_.size()));
   }
-  // Also lines and comments.
+  // Skips blanks, line ends and comments.
   void skip_all() {
     while (true) {
       rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size()));

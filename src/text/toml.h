@@ -22,7 +22,7 @@ class TomlValue {
   std::variant<bool, double, std::string, std::shared_ptr<TomlArray>, std::shared_ptr<TomlTable>>
       content;
 
-  // Null if it is something else.
+  // These accessors return null if the value has another type.
   const std::string* text() const { return std::get_if<std::string>(&content); }
   const double* number() const { return std::get_if<double>(&content); }
   const bool* boolean() const { return std::get_if<bool>(&content); }
@@ -36,7 +36,7 @@ class TomlValue {
   }
 };
 
-// "line 3: a text that doesn't end"
+// Errors read like "line 3: a text that doesn't end".
 Result<TomlTable> parse_toml(std::string_view text);
 
 }  // namespace alloy

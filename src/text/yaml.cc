@@ -194,7 +194,7 @@ Result<> YamlTreeBuilder::place(Measured finished, const std::string& anchor) {
     return {};
   }
   Open& outer = open_.back();
-  // A key stands for its whole member.
+  // The memory of a whole map member is counted when its key is read.
   const bool is_key = outer.collection.node.is_map() && !outer.has_key;
   const bool has_own_node = outer.collection.node.is_list() || (is_key && !node.is_scalar());
   TRY(count_own((is_key ? sizeof(YamlMember) : 0) + (has_own_node ? sizeof(YamlNode) : 0)));
@@ -346,7 +346,7 @@ Result<YamlNode> parse_yaml_strictly(std::string_view text, const TakeYamlItem& 
 
 Result<YamlNode> parse_yaml(std::string_view bytes, const TakeYamlItem& take) {
   std::string text = decode_saved_text(bytes).text;
-  // A disguise takes four bytes, in each of several copies.
+  // The stand-in for a control character takes four bytes, in each of several copies of the text.
   constexpr size_t disguised_max = 1'000'000;
   const size_t disguised = count_characters_to_disguise(text);
   if (disguised > disguised_max) return yaml_error("it has over a million control characters");

@@ -25,7 +25,7 @@ struct YamlNode {
   Kind kind = Kind::null;
   std::string text;  // The text of a scalar, without quotes; empty for null.
   std::string tag;   // Empty for plain scalars, "!" for quoted ones, or "!!int" and the like.
-  size_t line = 0;   // From 1.
+  size_t line = 0;   // Lines count from 1.
   std::vector<YamlNode> items;
   std::vector<YamlMember> members;  // In the order of the document; merged ones come last.
 
@@ -64,8 +64,8 @@ using TakeYamlItem = std::function<void(YamlNode)>;
 // those of Go's library: "yaml: line 3: ...".
 Result<YamlNode> parse_yaml_strictly(std::string_view text, const TakeYamlItem& take = nullptr);
 
-// The same for a file as people save it (see saved_text.h). It may contain control characters, and
-// the error points out a tab that indents a line.
+// Like parse_yaml_strictly(), for a file as editors save it (see saved_text.h). It may contain
+// control characters, and the error points out a tab that indents a line.
 Result<YamlNode> parse_yaml(std::string_view bytes, const TakeYamlItem& take = nullptr);
 
 // Returns the boolean value of a scalar, or nothing. If a boolean is expected, Go's library also

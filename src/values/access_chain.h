@@ -30,7 +30,7 @@ class AccessChain {
   const syntax::Expression& operator[](size_t index) const {
     return *(large_.empty() ? small_[index] : large_[index]);
   }
-  // Returns an identifier other than the first one.
+  // Returns the name at this index of the chain. The index must not be 0.
   const syntax::Identifier& name(size_t index) const {
     return static_cast<const syntax::AccessExpression&>((*this)[index]).name;
   }

@@ -15,7 +15,7 @@ namespace alloy {
 // A value whose memory has been paid for.
 class ChargedValue {
  public:
-  // An argument or a part of one, which is passed on as it is.
+  // Wraps an argument or a part of one, which is passed on without a charge.
   static ChargedValue existing(const Value& value) { return ChargedValue(value); }
   static ChargedValue existing(Value&&) = delete;
   static ChargedValue boolean(bool value) { return ChargedValue(Value::boolean(value)); }

@@ -9,9 +9,9 @@
 
 namespace alloy {
 
-// A string, from strings, numbers and secrets that are none.
+// Converts a string, a number or a non-secret optional secret to a string.
 Converted<std::string> to_text(const Value& value);
-// A number, from numbers, strings that spell one, and secrets that are none.
+// Converts a number, a numeric string or a non-secret optional secret to a number.
 Converted<Number> to_number(const Value& value);
 Converted<bool> to_boolean(const Value& value);
 Converted<ArrayPointer> to_array(const Value& value);

@@ -133,7 +133,7 @@ Evaluated<Value> Evaluator::resolve(std::span<const std::string_view> path, cons
                                     size_t& taken) {
   budget_.take_steps(path.back().size() / EvaluationBudget::bytes_per_step);
   Scope::Found found = evaluation_.scope.resolve(path);
-  // A single name is a variable, which may hide the beginning of a longer one.
+  // A single name is a variable, which may shadow the beginning of a longer path.
   if (GapFilling::current() != nullptr && found.names > 1) {
     if (const auto definition = find_definition(evaluation_.scope, path)) {
       // A definition may fail although its name has a value, such as the last good one.
@@ -281,7 +281,7 @@ Evaluated<std::vector<Value>> Evaluator::run_until_valid(const syntax::CallExpre
   for (const Expression* const& argument : node.arguments) {
     auto value = run(*argument);
     if (value) return std::vector{*std::move(value)};
-    // The message, which may quote the whole argument, has been made in vain.
+    // The discarded error message may quote the whole argument, so making it is charged.
     if (!budget_.take_steps(20 + argument->end.offset - argument->start.offset) && !is_fatal_)
       return refuse(node);
     if (is_fatal_ || (!takes_one && &argument == &node.arguments.back()))

@@ -65,7 +65,7 @@ Evaluated<Value> evaluate(const syntax::Expression& expression, const Evaluation
 EvaluationError locate(const syntax::Expression& expression, const Value& value,
                        const ValueError& error, const Evaluation& evaluation);
 
-// The same for an argument of a function.
+// Like locate(), for an argument of a function.
 EvaluationError locate_argument(const syntax::Expression& argument, const Value& value,
                                 const ValueError& error, const Evaluation& evaluation);
 

@@ -30,7 +30,7 @@ inline TestResult evaluate_text(std::string_view text) { return evaluate_text(te
 std::string shown(const TestResult& result);
 std::string shown(const Value& value);
 
-// evaluate_text and shown in one.
+// Evaluates the text and returns the result as shown() prints it.
 inline std::string result_of(std::string_view text) { return shown(evaluate_text(text)); }
 
 }  // namespace alloy

@@ -15,9 +15,9 @@ struct CallError {
   ValueError error;
   // The argument that `error` is about; none: the function itself.
   std::optional<size_t> argument;
-  // Nothing more is known than the message: diagnostics have no place for it.
+  // The error has only a message, so its diagnostic has no source position.
   bool is_plain = false;
-  // Grafana Alloy gives a mistake about a null no place, but our own functions do.
+  // Grafana Alloy gives errors about a null no source position, but our own functions do.
   bool has_place_for_null = false;
 
   static CallError in_argument(size_t index, ValueError error) {
@@ -41,9 +41,9 @@ class Function {
 
   enum class Arguments : unsigned char {
     all,
-    first_valid,          // It gets the first one that can be evaluated.
-    only_one_if_valid,    // It takes one, and gets none if that can't be evaluated.
-    all_but_never_shown,  // Messages don't quote their strings.
+    first_valid,          // The function gets the first argument that evaluates.
+    only_one_if_valid,    // Its one argument is omitted if evaluating it fails.
+    all_but_never_shown,  // Error messages don't quote the arguments' strings.
   };
   virtual Arguments arguments() const { return Arguments::all; }
 };

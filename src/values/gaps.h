@@ -17,10 +17,10 @@ namespace alloy {
 struct Definition final : Capsule {
   std::string_view type_name() const override { return "definition"; }
 
-  syntax::FilePointer file;  // It owns the expression.
+  syntax::FilePointer file;  // The file owns the expression.
   const syntax::Expression* expression = nullptr;
   std::shared_ptr<const Scope> scope;
-  size_t names = 0;  // It stands for so many names of the path.
+  size_t names = 0;  // How many names of the path this definition covers.
 };
 
 // A scope that offers definitions has this variable, which no expression can spell. The path of a
@@ -39,7 +39,7 @@ inline constexpr std::string_view gap_filler = "73910482655";
 bool visit_with_filled_gaps(const syntax::Expression& expression, const Evaluation& evaluation,
                             const std::function<void(const Value&)>& visit);
 
-// The evaluator asks this object, which is null except in visit_with_filled_gaps().
+// Tells the evaluator which gap to fill. current() is null outside visit_with_filled_gaps().
 class GapFilling {
  public:
   static GapFilling* current() { return current_; }

@@ -128,7 +128,7 @@ EvaluationError locate(const Expression& expression, const Value& value, const V
 
 EvaluationError locate_argument(const Expression& argument, const Value& value,
                                 const ValueError& error, const Evaluation& evaluation) {
-  // Functions report a null inside an argument without what holds it.
+  // For a null nested in an argument, the error doesn't name the value that contains it.
   if (error.part.is_null() && !error.path.empty()) {
     return EvaluationError::at({.message = " " + error.predicate()});
   }

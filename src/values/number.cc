@@ -68,7 +68,7 @@ Result<Number> Number::parse_literal(std::string_view text) {
 int64_t Number::as_integer() const {
   if (kind_ == NumberKind::integer) return bits_.integer;
   if (kind_ == NumberKind::unsigned_integer) return static_cast<int64_t>(bits_.unsigned_integer);
-  constexpr double limit = 9223372036854775808.0;  // 2^63
+  constexpr double limit = 9223372036854775808.0;  // This is 2^63.
   double value = bits_.floating;
   if (!(value >= -limit && value < limit)) return std::numeric_limits<int64_t>::min();
   return static_cast<int64_t>(value);
@@ -77,7 +77,7 @@ int64_t Number::as_integer() const {
 uint64_t Number::as_unsigned() const {
   if (kind_ == NumberKind::unsigned_integer) return bits_.unsigned_integer;
   if (kind_ == NumberKind::integer) return static_cast<uint64_t>(bits_.integer);
-  constexpr double half = 9223372036854775808.0;  // 2^63
+  constexpr double half = 9223372036854775808.0;  // This is 2^63.
   double value = bits_.floating;
   if (value >= half && value < 2 * half) return static_cast<uint64_t>(value);
   return static_cast<uint64_t>(as_integer());

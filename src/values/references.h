@@ -14,10 +14,10 @@ struct Reference {
   std::vector<syntax::Identifier> names;
 
   syntax::Span span() const { return {names.front().position, names.back().end()}; }
-  std::string to_string() const;  // "a.b.c"
+  std::string to_string() const;  // Joins the names, as in "a.b.c".
 };
 
-// All references below, in the order of the text. Variables of loops and dynamic blocks are none.
+// Returns all references in text order, except those to variables of loops and dynamic blocks.
 std::vector<Reference> references(const syntax::Expression& expression);
 std::vector<Reference> references(syntax::Body body);
 

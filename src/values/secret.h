@@ -35,7 +35,7 @@ class SecretText final : public Capsule {
       : kind_(secret.is_secret ? Kind::optional_secret : Kind::optional_plain),
         text_(std::move(secret.value)) {}
 
-  // A Secret, which is not the same as an OptionalSecret with is_secret.
+  // Tells whether this is a Secret, as opposed to an OptionalSecret with is_secret set.
   bool is_always_secret() const { return kind_ == Kind::always; }
   // Tells whether the text must not be shown.
   bool is_secret() const { return kind_ != Kind::optional_plain; }

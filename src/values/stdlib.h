@@ -11,7 +11,7 @@ namespace alloy {
 
 // The values of constants.*. They are set once, before anything is evaluated.
 struct StandardConstants {
-  std::string version;  // As built: "1.2.3" or "v1.2.3"; normalised to "v1.2.3".
+  std::string version;  // "1.2.3" or "v1.2.3"; it is normalised to "v1.2.3".
 };
 void set_standard_constants(StandardConstants constants);
 

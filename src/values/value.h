@@ -80,7 +80,7 @@ class Value {
   bool is_function() const { return std::holds_alternative<FunctionPointer>(data_); }
   bool is_capsule() const { return std::holds_alternative<CapsulePointer>(data_); }
 
-  // Return the value. Calling one for another type is a bug.
+  // These accessors return the content. Calling one for a value of another type is a bug.
   bool as_boolean() const { return std::get<bool>(data_); }
   Number as_number() const { return std::get<Number>(data_); }
   const std::string& as_string() const { return *std::get<StringPointer>(data_); }

@@ -32,7 +32,8 @@ bool require_size(EvaluationBudget& budget, const Value& value) {
   return budget.require_size(size.bytes, size.depth);
 }
 
-// A function may go through its argument, but is quicker than a loop. Objects are searched by key.
+// Charges for a function's scan of its argument, which is cheaper than a loop. Objects are free,
+// since they are searched by key.
 bool take_reading(EvaluationBudget& budget, const Value& value) {
   if (value.is_object()) return true;
   const uint64_t bytes =

@@ -21,7 +21,7 @@ inline void read_bucket_span(ProtobufReader& field, std::vector<BucketSpan>& spa
   if (part.is_broken()) field.fail();
 }
 
-// A repeated number, packed or one by one.
+// Reads a repeated numeric field, whether it is packed or not.
 template <class Take>
 void read_repeated_number(ProtobufReader& field, size_t fixed_size, Take take) {
   if (!field.is_bytes()) {

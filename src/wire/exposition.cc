@@ -35,7 +35,7 @@ ExpositionParser::Entry ExpositionParser::fail_with(std::string message) {
 }
 
 ExpositionParser::Entry ExpositionParser::fail_at(std::string_view expected, Token got) {
-  // The byte behind the token is shown too, as the real parser does.
+  // The error also shows the byte after the token, as Prometheus' parser does.
   const size_t end = std::min(body_.size(), position_ + 1);
   return fail_with(fmt::format("{}, got {} ({}) while parsing: {}", expected,
                                quote_abridged(body_.substr(token_start_, end - token_start_)),
@@ -116,7 +116,7 @@ ExpositionParser::Entry ExpositionParser::read_metadata(Token kind) {
                          : fmt::format("expected text in {}", name_of(kind)));
   }
   text_ = token_text();
-  if (!is_prometheus) text_.remove_suffix(1);  // The newline.
+  if (!is_prometheus) text_.remove_suffix(1);  // Drops the newline.
   if (!text_.empty()) text_.remove_prefix(1);
   if (kind == Token::type) {
     if (const Entry read = read_type(); read == Entry::failed) return read;
@@ -175,7 +175,7 @@ ExpositionParser::Entry ExpositionParser::check_unit() {
 ExpositionParser::Entry ExpositionParser::read_series(Token first) {
   Token token_after = first;
   if (first == Token::metric_name) {
-    // Blanks in front are part of the name for the real parser too: it is refused as invalid.
+    // Leading blanks are part of the name, as in Prometheus' parser, so it is refused as invalid.
     name_ = entry_text();
     has_name_ = true;
     series_ = entry_text();
@@ -204,7 +204,7 @@ ExpositionParser::Entry ExpositionParser::read_labels(std::vector<RawLabel>& lab
     if (is_quoted) name = name.substr(1, name.size() - 2);
     next = token();
     if (is_quoted && (next == Token::comma || next == Token::brace_close)) {
-      // A text alone is the metric's name.
+      // A quoted string without a value is the metric's name.
       if (is_exemplar) return fail_at("expected label name", next);
       if (has_name_) {
         return fail_with("metric name already set while parsing: " + quote_abridged(entry_text()));

@@ -17,8 +17,8 @@
 
 namespace alloy::wire {
 
-// The last one is what write_as_text() makes: OpenMetrics, but what the protobuf format does not
-// ask for is not checked.
+// `protobuf` is the output of write_as_text(): OpenMetrics, without the checks that the protobuf
+// format doesn't require.
 enum class TextFormat : uint8_t { prometheus, open_metrics, protobuf };
 
 // A label as it stands in the body, escapes and all.
@@ -42,8 +42,8 @@ class ExpositionParser {
  public:
   enum class Entry : uint8_t {
     end,
-    failed,   // See error(); nothing can be read any more.
-    unknown,  // Only from next_known(): this is not that series.
+    failed,   // Parsing has failed and can't continue; see error().
+    unknown,  // From next_known(): the entry isn't the expected series.
     series,
     type,
     help,
@@ -64,7 +64,7 @@ class ExpositionParser {
   // Reads the next entry, whose first `size` bytes the caller knows to be a series that this kind
   // of parser has read before. Its labels are not looked at.
   Entry next_known(size_t size);
-  // The same for the usual line, in which only a simple number follows the series. Returns that
+  // A fast path of next_known() for lines with only a simple number after the series. Returns that
   // number and changes nothing but rest(). Any other line is left for next_known().
   [[gnu::always_inline]] std::optional<double> next_known_value(size_t size) {
     if (body_.size() - position_ <= size + simple_number_bytes) return std::nullopt;
@@ -85,7 +85,7 @@ class ExpositionParser {
   std::string_view metric_name() const { return name_; }
   const std::vector<RawLabel>& raw_labels() const { return labels_; }
 
-  // Null if the series has none.
+  // Returns null if the series has no exemplar.
   const RawExemplar* exemplar() const { return has_exemplar_ ? &exemplar_ : nullptr; }
 
   // Return the family of TYPE, HELP and UNIT, and its text (still escaped) or type.

@@ -20,7 +20,7 @@ class FamilyReader {
 
   struct Family {
     std::string_view name;
-    std::string_view help;  // Escaped.
+    std::string_view help;  // The help text, still escaped.
     bool has_help = false;
     FamilyType type = FamilyType::unknown;
   };
@@ -87,17 +87,17 @@ std::string_view step_label(FamilyType type) {
 
 // One message Metric, and the numbers that become its value.
 struct ExposedMetric {
-  std::string labels;  // Fields 1.
+  std::string labels;  // The encoded labels (field 1).
   std::optional<int64_t> timestamp_ms;
   double value = 0;
   double sum = 0;
   double count = 0;
-  std::vector<std::pair<double, double>> steps;  // Bound or quantile, and its value.
+  std::vector<std::pair<double, double>> steps;  // Bucket bounds or quantiles, with values.
 };
 
 struct ExposedMetrics {
   std::vector<ExposedMetric> metrics;
-  std::unordered_map<std::string, size_t> places;  // The key is the labels.
+  std::unordered_map<std::string, size_t> places;  // Indexes into `metrics`, by labels.
 };
 
 uint64_t whole(double value) { return value > 0 ? static_cast<uint64_t>(value) : 0; }
@@ -141,7 +141,7 @@ std::string encode_value(const ExposedMetric& metric, FamilyType type) {
   protobuf::append_varint_field(value, 1, whole(metric.count));
   protobuf::append_double_field(value, 2, metric.sum);
   for (const auto& [bound, number] : metric.steps) {
-    if (type == FamilyType::histogram && std::isinf(bound)) continue;  // This bucket is the count.
+    if (type == FamilyType::histogram && std::isinf(bound)) continue;  // +Inf repeats the count.
     std::string step;
     if (type == FamilyType::histogram) {
       protobuf::append_varint_field(step, 1, whole(number));

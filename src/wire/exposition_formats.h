@@ -8,7 +8,7 @@
 
 namespace alloy::wire {
 
-// Both fail for what is no Prometheus text.
+// Both functions fail if the input isn't valid Prometheus text.
 
 // Length-delimited messages io.prometheus.client.MetricFamily.
 Result<std::string> text_as_protobuf(std::string_view text);

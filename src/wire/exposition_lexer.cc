@@ -67,7 +67,7 @@ ExpositionParser::Token ExpositionParser::lex_name(Token kind, State after) {
   return accept(0, kind, after);
 }
 
-// Anything but nothing, up to one of `ends`.
+// Reads at least one byte, up to the first character that is in `ends`.
 ExpositionParser::Token ExpositionParser::lex_until(std::string_view ends, Token kind,
                                                     State after) {
   const size_t end = std::min(body_.find_first_of(ends, position_), body_.size());
@@ -224,7 +224,7 @@ ExpositionParser::Token ExpositionParser::lex_open_metrics_end() {
   if (c != ' ') return Token::invalid;
   if (state_ == State::timestamp && body_.substr(position_).starts_with(" # ")) {
     if (at(position_ + 3) == '{') return accept(4, Token::comment, State::exemplar);
-    position_ += 3;  // The real lexer has gone as far, and does not go back.
+    position_ += 3;  // Prometheus' lexer reads this far too, and doesn't go back.
     return Token::invalid;
   }
   ++position_;

@@ -169,7 +169,7 @@ FaroFields fields_of(const FaroEvent& event) {
   return fields;
 }
 
-// Its values come twice, under their own names for people and as numbers for queries.
+// Each value is added twice: under its own name for people, and as a number for queries.
 FaroFields fields_of(const FaroMeasurement& measurement) {
   FaroFields fields = begin(measurement, "measurement");
   fields.set("type", measurement.type);

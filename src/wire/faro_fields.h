@@ -15,7 +15,7 @@ class FaroFields {
   struct Field {
     std::string name;
     std::string text;
-    std::optional<double> number;  // In place of the text.
+    std::optional<double> number;  // If set, it replaces `text`.
   };
 
   // Sets a field. If the name already exists, the new value replaces the old one in its place.
@@ -30,7 +30,7 @@ class FaroFields {
   std::optional<std::string> find(std::string_view name) const;
 
   std::string to_logfmt() const;
-  std::string to_json() const;  // With the names sorted.
+  std::string to_json() const;  // The fields are sorted by name.
 
  private:
   Field& field(std::string name);
@@ -49,7 +49,7 @@ FaroFields fields_of(const FaroEvent& event);
 FaroFields fields_of(const FaroMeasurement& measurement);
 FaroFields fields_of(const FaroMeta& meta);
 
-// "TypeError: x is null\n  at f (a.js:1:2)"
+// Formats an exception with its stack, as in "TypeError: x is null\n  at f (a.js:1:2)".
 std::string describe(const FaroException& exception);
 
 }  // namespace alloy::wire

@@ -20,7 +20,7 @@ using FaroAttributes = std::map<std::string, std::string>;
 struct FaroTime {
   static constexpr int64_t year_one = -62'135'596'800;
 
-  ZonedTime time = {.seconds = year_one};  // The default if there is no time.
+  ZonedTime time = {.seconds = year_one};  // A missing time defaults to the year 1.
 };
 
 struct FaroTraceContext {
@@ -125,7 +125,7 @@ struct FaroMeta {
     std::string language;
     std::string viewport_width;
     std::string viewport_height;
-    std::string brands;  // Empty if there is a list of them.
+    std::string brands;  // Empty if the brands came as a list.
     std::vector<FaroNameAndVersion> brand_list;
   } browser;
   std::string view_name;

@@ -16,7 +16,7 @@ namespace alloy::wire {
 // The NaN that every "NaN" of an exposition becomes.
 inline constexpr uint64_t normal_nan_bits = 0x7ff8000000000001;
 
-// Errors read like those of the real parser: strconv.ParseFloat: parsing "x": invalid syntax.
+// Errors read like those of Prometheus: strconv.ParseFloat: parsing "x": invalid syntax.
 Result<double> parse_float(std::string_view text);
 
 // The shortest spelling that reads back the same, as Go's format 'g' writes it: "1", "0.5",
@@ -42,7 +42,7 @@ inline const char* append_word_of_digits(const char* text, uint64_t& number) {
   word ^= 0x3030'3030'3030'3030;
   const uint64_t others = ((word + 0x7676'7676'7676'7676) | word) & 0x8080'8080'8080'8080;
   const int count = std::countr_zero(others) / 8;
-  // Zeros come in front. One shift can't move all 64 bits out.
+  // Pads the digits with leading zeros. It takes two shifts, since one can't shift by 64 bits.
   word = word << (32 - 4 * count) << (32 - 4 * count);
   word = (word * 10 + (word >> 8)) & 0x00ff'00ff'00ff'00ff;
   word = (word * 100 + (word >> 16)) & 0x0000'ffff'0000'ffff;

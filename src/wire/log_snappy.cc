@@ -20,7 +20,7 @@ constexpr size_t search_step = 3;
 constexpr size_t bytes_per_longer_step = 64;
 // Bytes are compared and copied so many at once, also beyond the place where they matter.
 constexpr size_t bytes_at_once = 32;
-// That is why no repeat begins this near the end.
+// Since wide loads read ahead, no match may begin this near the end of the text.
 constexpr size_t end_margin = bytes_at_once + 16;
 
 template <class Number>
@@ -47,13 +47,14 @@ size_t count_equal_bytes(const char* one, const char* other) {
 #endif
 }
 
-// The same for the eight bytes before them.
+// Counts the equal bytes directly before the two positions, up to eight.
 size_t count_equal_bytes_before(const char* one, const char* other) {
   const uint64_t difference = load_number<uint64_t>(one - 8) ^ load_number<uint64_t>(other - 8);
   return static_cast<size_t>(std::countl_zero(difference)) / 8;
 }
 
-// Knows where eight bytes were last. It keeps places modulo 2^16, so it is often wrong.
+// A hash table of where each eight-byte sequence was last seen. Positions are modulo 2^16, so it is
+// often wrong.
 class LastPlaces {
  public:
   explicit LastPlaces(const char* text) : text_(text) {}
@@ -81,7 +82,7 @@ char* put_literal(char* out, std::string_view bytes) {
   return std::ranges::copy(bytes, out + length_bytes).out;
 }
 
-// The same for bytes behind which the text goes on. There may be none.
+// Writes a literal, which may be empty. More text must follow it, since the copy reads ahead.
 char* put_inner_literal(char* out, const char* bytes, size_t size) {
   if (size > bytes_at_once) return put_literal(out, {bytes, size});
   *out = static_cast<char>((size - 1) << 2);
@@ -126,7 +127,7 @@ std::string_view compress_logs(std::string_view text, std::span<char> room) {
       equal = count_equal_bytes(bytes + end, bytes + end - distance);
       end += equal;
     } while (equal == bytes_at_once && end < search_end);
-    // The next time, the search may come by at another of its steps.
+    // The search skips positions, so it may meet this text at another offset next time.
     places.exchange(at + 1);
     places.exchange(end - 2);
     if (at - distance >= 8)

@@ -101,7 +101,7 @@ class ParsableNames {
   }
 
  private:
-  const std::span<const Label> labels_;  // The caller owns them.
+  const std::span<const Label> labels_;  // The caller owns the labels.
   std::set<std::string> taken_;
   size_t number_ = 1;
 };

@@ -38,7 +38,7 @@ char* begin_loki_stream(char* out, std::string_view labels);
 // `begin` is where the stream was begun, `end` where its last entry ends.
 void end_loki_stream(char* begin, const char* end);
 
-// Ends the last stream of a request that was cut off, where it was not, or ended behind the cut.
+// Repairs a truncated request whose last stream was never ended, or ends beyond the cut.
 void mend_loki_request(std::span<char> request);
 
 // The parts of a stream in a request: its labels, and its entries as fields.

@@ -60,7 +60,7 @@ class JsonReader {
     stream.labels = entries_.keep_array(sorted_.labels());
   }
 
-  // `any`: what is no text counts as it is spelled.
+  // With `any`, values that aren't strings are taken as their JSON text.
   enum class Values : unsigned char { texts, any };
 
   Result<std::span<const Label>> read_object(json::object object, Values values) {

@@ -15,9 +15,9 @@ namespace alloy::wire {
 class LokiPushRequest {
  public:
   struct Stream {
-    std::span<const Label> labels;  // Sorted by name.
+    std::span<const Label> labels;  // The stream's labels, sorted by name.
     std::string error;              // The reason why the labels could not be read, or empty.
-    // The range of its entries.
+    // The index range of the stream's entries.
     size_t begin = 0;
     size_t end = 0;
   };

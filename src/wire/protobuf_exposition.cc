@@ -31,13 +31,13 @@ constexpr size_t rewritten_growth_max = 64;
 constexpr size_t rewritten_bytes_max = 512 << 20;
 constexpr size_t metric_bytes_max = 4 << 20;
 
-// A further digit keeps the way back, times 1000 and rounded down, from losing a millisecond.
+// The extra digit keeps a reader that multiplies by 1000 and rounds down from losing a millisecond.
 std::string seconds_text(int64_t milliseconds) {
   return fmt::format("{}{}.{:03}2", milliseconds < 0 ? "-" : "", std::abs(milliseconds / 1000),
                      std::abs(milliseconds % 1000));
 }
 
-// In milliseconds.
+// Converts a protobuf Timestamp message to milliseconds.
 int64_t read_timestamp_ms(std::string_view message) {
   uint64_t milliseconds = 0;
   ProtobufReader part(message);
@@ -85,7 +85,7 @@ class ExpositionWriter {
   const size_t bytes_max_;
   size_t native_bytes_ = 0;
   std::string_view raw_name_;
-  std::string name_;    // Escaped.
+  std::string name_;    // The metric's name, escaped.
   std::string labels_;  // The labels of the current metric: ,"a"="b"
   uint64_t type_ = counter;
   std::optional<int64_t> timestamp_ms_;

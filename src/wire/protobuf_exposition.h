@@ -18,7 +18,7 @@ namespace alloy::wire {
 struct NativeLine {
   size_t offset = 0;
   NativeHistogram histogram;
-  std::vector<RawExemplar> exemplars;  // Point into the message.
+  std::vector<RawExemplar> exemplars;  // Their texts point into the protobuf message.
 };
 
 // How to read native histograms. Unwanted ones are read as classic histograms.

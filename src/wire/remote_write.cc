@@ -26,7 +26,7 @@ void close(Range& range, const std::vector<T>& list) {
   range.size = size_of(list) - range.begin;
 }
 
-// Two bytes can stand for an element of hundreds.
+// Two bytes of input can become an element of hundreds of bytes, so the lists are limited.
 constexpr size_t parsed_list_bytes_max = 128 << 20;
 
 template <class... T>
@@ -146,7 +146,7 @@ bool WriteRequest::read_v1_series(std::string_view message) {
                 .samples = {.begin = size_of(samples_)},
                 .histograms = {.begin = size_of(histograms_)},
                 .exemplars = {.begin = size_of(exemplars_)}};
-  // The labels first: those of exemplars go into the same list.
+  // The series' labels are read first, because those of exemplars go into the same list.
   ProtobufReader labels(message);
   while (labels.next()) {
     if (labels.field() == 1 && !read_v1_label(labels.bytes())) return false;
@@ -270,7 +270,7 @@ bool WriteRequest::read_v2_series(std::string_view message) {
   if (!series.problem.empty()) complain("labels", std::string(series.problem));
   bool is_whole = true;
   std::string metadata_problem;
-  int64_t created_ms = 0;  // As the first drafts of the protocol had it: of the whole series.
+  int64_t created_ms = 0;  // Early protocol drafts had one start time per series.
   ProtobufReader field(message);
   while (is_whole && field.next()) {
     if (field.field() == 2) is_whole = read_sample(field.bytes());

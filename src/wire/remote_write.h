@@ -29,14 +29,14 @@ class WriteRequest {
   struct Sample {
     double value = 0;
     int64_t timestamp_ms = 0;
-    int64_t created_ms = 0;  // 0: not known.
+    int64_t created_ms = 0;  // 0 if the start time is unknown.
   };
   struct Histogram {
     NativeHistogram histogram;
     int64_t timestamp_ms = 0;
     int64_t created_ms = 0;
   };
-  // A part of one of the lists below.
+  // An index range in one of the request's lists.
   struct Range {
     uint32_t begin = 0;
     uint32_t size = 0;
@@ -45,15 +45,15 @@ class WriteRequest {
     Range labels;
     double value = 0;
     int64_t timestamp_ms = 0;
-    std::string problem;  // The error in its references, or empty.
+    std::string problem;  // The error in its symbol references, or empty.
   };
   struct Series {
-    Range labels;  // As sent: perhaps neither sorted nor unique.
+    Range labels;  // The labels as sent: perhaps neither sorted nor unique.
     Range samples;
     Range histograms;
     Range exemplars;
-    FamilyMetadata metadata;  // Only in protocol 2.0.
-    std::string problem;      // The error in its references, or empty.
+    FamilyMetadata metadata;  // Only protocol 2.0 has metadata per series.
+    std::string problem;      // The error in its symbol references, or empty.
   };
 
   // Replaces the content. Errors: what is wrong with the message.

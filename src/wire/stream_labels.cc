@@ -80,7 +80,7 @@ class Parser {
     return text_.substr(begin, at_ - begin);
   }
 
-  // "…", '…' or `…`.
+  // Reads a string in double quotes, single quotes or backticks.
   Result<std::string_view> take_string() {
     if (at_ == text_.size()) return refuse("expected a string");
     const char quote = text_[at_];
@@ -100,7 +100,7 @@ class Parser {
     return unescape(inside, quote);
   }
 
-  // Go's escapes.
+  // Resolves the escapes of Go's string literals.
   Result<std::string_view> unescape(std::string_view rest, char quote) {
     std::string text;
     while (!rest.empty()) {
@@ -148,7 +148,7 @@ class Parser {
     ++at_;
     return true;
   }
-  // Skips comments, too.
+  // Skips whitespace and comments.
   void skip_space() {
     while (at_ < text_.size() && (is_space(text_[at_]) || text_[at_] == '#')) {
       at_ = text_[at_] == '#' ? std::min(text_.find('\n', at_), text_.size()) : at_ + 1;

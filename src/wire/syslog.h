@@ -13,7 +13,7 @@
 namespace alloy::wire {
 
 struct SyslogParameter {
-  std::string_view element;  // "example@32473"
+  std::string_view element;  // The element's id, such as "example@32473".
   std::string_view name;
   std::string value;
 };
@@ -23,7 +23,7 @@ struct SyslogMessage {
   std::optional<uint8_t> priority;
   uint16_t version = 0;
   std::optional<int64_t> timestamp_ns;
-  int32_t zone_offset = 0;  // Of the timestamp, in seconds.
+  int32_t zone_offset = 0;  // The timestamp's offset from UTC, in seconds.
   std::string_view hostname;
   std::string_view app_name;
   std::string_view proc_id;
@@ -31,13 +31,13 @@ struct SyslogMessage {
   std::optional<uint32_t> message_counter;
   std::optional<uint32_t> sequence;
   bool has_structured_data = false;
-  std::vector<std::string_view> elements;  // Ids, in order.
+  std::vector<std::string_view> elements;  // The structured data ids, in order.
   std::vector<SyslogParameter> parameters;
   std::string_view message;
 
   uint8_t facility() const { return static_cast<uint8_t>(priority.value_or(0) / 8); }
   uint8_t severity() const { return static_cast<uint8_t>(priority.value_or(0) % 8); }
-  // "local4"; "notice".
+  // These return names such as "local4" and "notice".
   std::string_view facility_name() const;
   std::string_view severity_name() const;
 };
@@ -53,7 +53,7 @@ struct Rfc3164Options {
   bool is_cisco = false;
   bool message_counter = false;
   bool sequence_number = false;
-  // Times have no year; theirs is the one that brings them closest to this.
+  // Timestamps without a year get the year that brings them closest to this time.
   int64_t now_ns = 0;
 };
 Result<> parse_rfc3164(std::string_view text, const Rfc3164Options& options,

@@ -80,7 +80,7 @@ class Rfc3164Parser {
     if (message_.hostname.empty() && !word.empty() && word.size() <= hostname_bytes_max &&
         !word.contains(':') && rest.take_spaces() && !rest.at_end()) {
       message_.hostname = word;
-      // "fw1 : %ASA-6-302013: Built"
+      // Cisco devices put a colon after the host: "fw1 : %ASA-6-302013: Built".
       if (rest.rest().starts_with(": %")) rest.skip(2);
       text_ = rest;
     }
@@ -88,7 +88,7 @@ class Rfc3164Parser {
     parse_tag();
   }
 
-  // "cron[8]: text"
+  // Parses the tag and the process id, as in "cron[8]: text".
   void parse_tag() {
     SyslogText rest = text_;
     const std::string_view tag =

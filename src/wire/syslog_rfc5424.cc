@@ -34,7 +34,7 @@ class Rfc5424Parser {
     message_.priority = text_.take_priority();
     if (!message_.priority) return refuse("expecting a priority value within angle brackets");
     const auto version = text_.take_number(3);
-    // Devices of Cisco have a number and a colon there.
+    // Cisco devices send a number and a colon in place of the version, which is refused.
     if (!version || *version == 0 || (text_.peek() != ' ' && !text_.at_end()))
       return refuse("expecting a version value in the range 1-999");
     message_.version = static_cast<uint16_t>(*version);

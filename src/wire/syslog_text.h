@@ -49,7 +49,7 @@ class SyslogText {
     }
     return number;
   }
-  // "<165>": 0 to 191, without leading zeros.
+  // Reads a priority such as "<165>": 0 to 191, without leading zeros.
   std::optional<uint8_t> take_priority() {
     const size_t begin = at_;
     if (take('<')) {

@@ -73,7 +73,7 @@ std::optional<int64_t> take_year(SyslogText& text) {
   return year;
 }
 
-// "14:55:56.123"
+// Reads a time of day such as "14:55:56.123".
 bool take_clock(SyslogText& text, Fields& fields) {
   const auto hour = take_digits(text, 2);
   if (!hour || !text.take(':')) return false;
@@ -110,8 +110,7 @@ int64_t seconds_in(const Fields& fields, int64_t year) {
          fields.offset;
 }
 
-// A month and a day are of this year, but around New Year: then of the one that has just ended, or
-// is about to begin.
+// A date without a year is in the current year, or around New Year in the previous or next one.
 std::optional<int64_t> year_of(const Fields& fields, int64_t now) {
   const auto distance = [&](int64_t year) -> std::optional<int64_t> {
     if (fields.day > days_in_month(year, fields.month)) return std::nullopt;
@@ -129,7 +128,7 @@ std::optional<int64_t> year_of(const Fields& fields, int64_t now) {
   return std::nullopt;
 }
 
-// "Nov  6 14:55:56" and what is made of it.
+// Reads a timestamp such as "Nov  6 14:55:56", or one of its variants.
 SyslogTime read_stamp(std::string_view whole, int64_t now_ns) {
   SyslogText text(whole);
   Fields fields;
@@ -159,7 +158,7 @@ SyslogTime read_iso(std::string_view whole) {
                                                     TimeLayout("2006-01-02T15:04:05")};
   if (whole.empty() || !ascii::is_digit(whole.front())) return {};
   std::string_view word = SyslogText(whole).take_word();
-  // A colon behind it belongs to what follows.
+  // A trailing colon isn't part of the timestamp.
   if (word.ends_with(':')) word.remove_suffix(1);
   for (const TimeLayout& layout : layouts) {
     if (const auto time = layout.parse(word))

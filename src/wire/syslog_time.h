@@ -9,7 +9,7 @@ namespace alloy::wire {
 
 struct SyslogTime {
   size_t size = 0;                     // The length of the time in the text; 0 if there is none.
-  std::optional<int64_t> nanoseconds;  // None: how long a device has been up.
+  std::optional<int64_t> nanoseconds;  // Unset if the text is a device's uptime.
 };
 
 // The time at the front: "Nov  6 14:55:56" as the RFC has it, with decimals, with a year before or

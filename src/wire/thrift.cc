@@ -89,8 +89,8 @@ ThriftReader::ListHead ThriftReader::list_head() {
     head.type = compact_type(first & 0x0f);
     size = first >> 4 == 0x0f ? varint() : first >> 4;
   }
-  // Each element takes a byte at least. What the binary protocol has structures for takes more:
-  // otherwise a request of empty ones would become a hundred times as much.
+  // Each element takes at least a byte. Structs in the binary protocol must take more on average,
+  // or a request of empty ones would grow a hundredfold in memory.
   constexpr uint64_t structure_bytes_min = 16;
   const bool is_large = protocol_ == Protocol::binary && head.type == ThriftType::structure;
   if (is_broken_ || size * (is_large ? structure_bytes_min : 1) > rest_.size() ||
@@ -113,7 +113,7 @@ int64_t ThriftReader::number(ThriftType type) {
 
 double ThriftReader::real() {
   uint64_t bits = big_endian(8);
-  // The compact protocol has them in little-endian order.
+  // The compact protocol stores doubles in little-endian order.
   if (protocol_ == Protocol::compact) bits = std::byteswap(bits);
   return std::bit_cast<double>(bits);
 }
@@ -187,7 +187,7 @@ std::string_view ThriftReader::read_call() {
   if (protocol_ == Protocol::compact) {
     // 0x82, then version 1 and the kind of message.
     if (big_endian(1) != 0x82 || (big_endian(1) & 0x1f) != 1) fail();
-    varint();  // Sequence number.
+    varint();  // Skips the sequence number.
     return text();
   }
   const auto first = static_cast<uint32_t>(big_endian(4));
@@ -197,9 +197,9 @@ std::string_view ThriftReader::read_call() {
     name = text();
   } else {
     name = take(first);
-    take(1);  // Kind of message.
+    take(1);  // Skips the message type.
   }
-  take(4);  // Sequence number.
+  take(4);  // Skips the sequence number.
   return name;
 }
 

@@ -25,7 +25,7 @@ enum class ThriftType : uint8_t {
   i16,
   i32,
   i64,
-  text,  // Or bytes.
+  text,  // A string or binary data.
   structure,
   map,
   set,
@@ -74,7 +74,7 @@ class ThriftReader {
     --depth_;
   }
 
-  // The present value, whose type is known. Numbers of any size.
+  // These read the current value, whose type must be known. number() reads integers of any size.
   int64_t number(ThriftType type);
   double real();
   bool boolean();
@@ -109,10 +109,10 @@ class ThriftReader {
 
   const Protocol protocol_;
   std::string_view rest_;
-  otlp::RequestBudget budget_;  // It counts the structures of all lists.
+  otlp::RequestBudget budget_;  // Counts the structs in all lists.
   int depth_ = 0;
   bool is_broken_ = false;
-  std::optional<bool> field_boolean_;  // The compact protocol has it in the head of the field.
+  std::optional<bool> field_boolean_;  // The compact protocol puts booleans in the field header.
 };
 
 }  // namespace alloy::otelcol

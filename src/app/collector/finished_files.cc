@@ -32,7 +32,7 @@ Result<convert::KnownGuards> FinishedFiles::compare_sizes(convert::KnownGuards s
   // A file that this load doesn't name keeps its size, since the text that names it may be cut off.
   std::erase_if(sizes, [](const auto& each) { return ::access(each.first.c_str(), F_OK) != 0; });
   for (const auto& [path, file] : files_) {
-    // With leading zeros, the texts compare like the numbers.
+    // Sizes are stored as text, with leading zeros so that they compare like numbers.
     const std::string bytes = fmt::format("{:010}", file.text.size());
     std::string& former = sizes[path];
     if (file.doubt.empty() || bytes >= former) {

@@ -26,7 +26,7 @@ class FinishedFiles {
  private:
   struct File {
     std::string text;
-    std::string doubt;  // It is empty if no writer had the file open.
+    std::string doubt;  // This warning is empty if no writer had the file open.
   };
 
   std::map<std::string, File> files_;

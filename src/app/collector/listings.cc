@@ -20,11 +20,11 @@ namespace {
 
 using convert::otelcol::FeatureGate;
 
-// In the Collector, the stage decides on the default.
+// In the Collector, a feature gate's stage decides whether it is on by default.
 std::string_view stage_of(const FeatureGate& gate) { return gate.is_on ? "Beta" : "Alpha"; }
 
-// The schemas know the secrets in what was translated. Names have to do for the rest, such as
-// components that aren't in use.
+// The schemas identify the secrets of translated components. Elsewhere, as in unused components,
+// secrets are recognised by the names of their settings.
 struct Redaction {
   std::string translated;
   std::string masked;

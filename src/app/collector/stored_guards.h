@@ -18,7 +18,7 @@ class StoredGuards {
   convert::KnownGuards names() const;
   // Returns warnings about the file, each of them once.
   [[nodiscard]] std::vector<std::string> replace(convert::KnownGuards names);
-  // After a load that has failed, servers of both configurations may run.
+  // Adds the former guards back after a failed load, as servers of both configurations may run.
   void add_replaced();
 
  private:

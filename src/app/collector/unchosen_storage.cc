@@ -37,7 +37,7 @@ struct QueueCounts final : MetricSink {
   using MetricSink::add;
   void add(const MetricView& metric) override {
     const auto id = std::ranges::find(metric.constant, "component_id", &MetricLabel::first);
-    // What a processor holds waits for its time, and not for a backend.
+    // Data in a processor waits for a timer, not for a backend, so it isn't counted.
     if (id == metric.constant.end() || id->second.starts_with("otelcol.processor.")) return;
     if (metric.flow.part == FlowMeaning::waiting) by_component[id->second].waiting += metric.value;
     if (metric.flow.part == FlowMeaning::out) by_component[id->second].sent += metric.value;
@@ -50,7 +50,7 @@ UnchosenStorage::UnchosenStorage(const std::string& usual) : path_(usual) {
   if (claim()) return;
   if (claim_ >= 0) ::close(std::exchange(claim_, -1));
   const char* const chosen = std::getenv("TMPDIR");
-  // A container with a read-only root still has the last one.
+  // /dev/shm is writable even in a container with a read-only root.
   for (const char* parent : {chosen, "/var/tmp", "/tmp", "/dev/shm"}) {
     if (parent == nullptr || *parent == '\0') continue;
     std::string path = fmt::format("{}/alloy-otel-XXXXXX", parent);

@@ -29,7 +29,7 @@ class UnchosenStorage {
 
   std::string path_;
   bool is_temporary_ = false;
-  int claim_ = -1;  // A lock on the folder itself covers the time until the program takes its own.
+  int claim_ = -1;  // This descriptor locks the folder until the program takes its usual lock.
 };
 
 // Returns how long a stop may wait for the queues: in a pod its grace period, and elsewhere not at

@@ -21,7 +21,7 @@ Result<int> print_help(const Invocation& call) {
   return 0;
 }
 
-// One proposal a line, with a tab and its description behind it.
+// The completion candidates, each printed as a line with a tab and its description.
 using Proposals = std::vector<std::pair<std::string, std::string>>;
 
 void propose_flags(const FlagSet& flags, Proposals& proposals) {

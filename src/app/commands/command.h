@@ -22,10 +22,10 @@ struct Command;
 // The arguments of `run`.
 struct Invocation {
   Console& console;
-  std::vector<std::string> arguments;  // Without the flags.
+  std::vector<std::string> arguments;  // Only the positional arguments, not the flags.
   const Command& root;
-  const Command& command;  // This one, with its flags parsed.
-  std::string path;        // "alloy tools": how the command is called.
+  const Command& command;  // The invoked command, with its flags parsed.
+  std::string path;        // The command's full name, such as "alloy tools".
 };
 
 // The number of arguments that a command accepts.
@@ -38,18 +38,19 @@ struct Command {
   std::string use;  // "run [flags] PATH": the first word is the name.
   std::vector<std::string> aliases;
   std::string summary;      // One line for the list of commands.
-  std::string description;  // For the command's own help; empty: the summary.
+  std::string description;  // The command's help text; if it is empty, the summary is shown.
   FlagSet flags;
   ArgumentCount arguments;
   // Gives the exit status; an error is printed as "Error: ..." and exits with 1. Empty: the command
   // only groups others, and prints its help.
   std::function<Result<int>(const Invocation&)> run;
   std::vector<Command> subcommands;
-  bool hidden = false;          // Not in lists.
-  bool parses_flags = true;     // No: every argument is passed on as it is.
+  bool hidden = false;          // A hidden command isn't listed among the commands.
+  bool parses_flags = true;     // If false, every argument is passed on unparsed.
   bool usage_on_error = false;  // Prints the usage behind an error.
   std::string version;          // Printed by --version; only set for the root command.
-  // Other commands end when they take too much memory (command_watchdog.h), with this status.
+  // Unless it is long-running, a command that uses too much memory exits with
+  // `status_without_memory` (command_watchdog.h).
   bool is_long_running = false;
   int status_without_memory = 1;
 
@@ -58,7 +59,7 @@ struct Command {
   const Command* find(std::string_view word) const;
 };
 
-// A command and what is left for it of a command line.
+// A command and the rest of the command line after its name.
 struct FoundCommand {
   const Command* command = nullptr;
   std::vector<std::string> rest;

@@ -26,7 +26,7 @@ std::vector<const Command*> listed(const Command& command) {
 
 FlagSet flags_with_help(const Command& command) {
   FlagSet flags = command.flags;
-  if (flags.find("help") != nullptr) return flags;  // They are there already.
+  if (flags.find("help") != nullptr) return flags;  // The help flags were already added.
   flags.add({.name = "help",
              .target = std::make_shared<bool>(false),
              .usage = fmt::format("help for {}", command.name()),

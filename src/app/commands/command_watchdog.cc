@@ -13,7 +13,7 @@
 namespace alloy::app {
 namespace {
 
-// A load may take as much. The budgets of evaluation lie below it, and have better messages.
+// Loading a configuration may need this much. Evaluation has lower limits with better messages.
 constexpr uint64_t command_bytes_base = uint64_t{3} << 30;
 // A file of nothing but small components takes about 200 times its size.
 constexpr uint64_t command_growth_max = 512;

@@ -18,7 +18,7 @@ struct ConvertOptions {
   SourceOptions source{.format = ""};
 };
 
-// A source can be right and still have something that no component accepts.
+// A valid input may still convert to settings that no component accepts.
 void warn_if_refused(const std::string& text, Console& console) {
   const auto found = runtime::validate(runtime::config_from_text("result", text),
                                        {.components = built_in_components(),

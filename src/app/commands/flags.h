@@ -17,10 +17,10 @@ namespace alloy::app {
 
 // A flag with values of its own kind.
 struct CustomValue {
-  std::string type;                // Shown in the help behind the flag's name.
+  std::string type;                // The help shows this type name after the flag's name.
   std::vector<std::string> words;  // Words to offer for completion.
   std::function<Result<>(std::string_view)> set;
-  std::function<std::string()> text;  // The present value, as the help shows the default.
+  std::function<std::string()> text;  // Formats the value; the help shows it as the default.
 };
 
 // Points to the variable for a flag's value. Its initial value is the default.
@@ -34,7 +34,7 @@ struct Flag {
   char shorthand = '\0';   // One letter for `-x`.
   std::string deprecated;  // The reason, if the flag is deprecated. Such a flag is not listed.
   bool required = false;
-  // Set by FlagSet.
+  // FlagSet fills in the following members.
   bool is_set = false;
   std::string default_text;
 };
@@ -49,7 +49,7 @@ class FlagSet {
   // anywhere; "--" ends them. Notices about deprecated flags are appended to `notices`.
   Result<std::vector<std::string>> parse(const std::vector<std::string>& arguments,
                                          std::string& notices);
-  // `required flag(s) "a", "b" not set`, if so.
+  // Fails with `required flag(s) "a", "b" not set` if required flags are missing.
   Result<> check_required() const;
   // The table of the help, without an end of line after the last row.
   std::string usages() const;
@@ -57,7 +57,7 @@ class FlagSet {
   Flag* find(std::string_view name);
   const Flag* find(std::string_view name) const;
   const Flag* find_shorthand(char shorthand) const;
-  // Sorted by name.
+  // Returns the flags, sorted by name.
   const std::vector<Flag>& all() const { return flags_; }
 
  private:
@@ -71,7 +71,7 @@ class FlagSet {
 
 // Tells whether the flag means `true` without a value, so that `--flag` has no second argument.
 bool takes_no_value(const Flag& flag);
-// The value as Grafana Alloy prints it: `--flag` values of a support bundle, defaults.
+// Formats a flag's value as Grafana Alloy does, for support bundles and defaults.
 std::string value_text(const Flag& flag);
 
 }  // namespace alloy::app

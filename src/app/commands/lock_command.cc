@@ -22,8 +22,8 @@ struct LockOptions {
   SourceOptions source;
 };
 
-// Imports need the network, and may need a password or an address from these components. All
-// others are played as in `alloy test`, so nothing listens or sends.
+// Imports need the network, and may need a password or an address from these components. All others
+// are replaced by test doubles as in `alloy test`, so nothing listens or sends.
 std::vector<const ComponentType*> components_for_locking() {
   const auto is_needed = [](std::string_view name) {
     // Holding a Lease would keep the running collectors from their work.

@@ -24,7 +24,7 @@ struct LspOptions {
   SourceOptions source;
   lsp::ConfigurationRule rule = lsp::ConfigurationRule::automatic;
   std::string manual_url = "http://localhost:12345/manual";
-  bool uses_standard_streams = true;  // There is no other way.
+  bool uses_standard_streams = true;  // Standard input and output are the only transport.
 };
 
 constexpr std::array<std::pair<std::string_view, lsp::ConfigurationRule>, 3> rules = {{

@@ -27,7 +27,7 @@ struct OtelOptions {
   bool is_strict = false;
   PrintOptions print;
   std::string storage_path;
-  // A Collector has no UI, and ours has no password, so it only opens on request.
+  // A Collector has no UI, and ours has no password, so the UI is off unless requested.
   std::string ui_address;
   RunOptions run{.source = {.stability = Stability::experimental, .community_components = true}};
 };
@@ -70,7 +70,7 @@ Result<CollectorConfig> make_guarded_config(convert::otelcol::MergedSources merg
   return make_collector_config(merged, CollectorCheck::text);
 }
 
-// Returns false if the storage stays. An earlier run may have left data in either folder.
+// Returns whether the storage path moved into `folder`. Either may have an earlier run's data.
 bool move_storage_into(const std::string& folder, const OtelOptions& options, RunOptions& run) {
   const std::string inside = folder + "/" + run.storage_path;
   const bool moves =
@@ -136,7 +136,7 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
   LogOutputs log;
   run.write_log = [&](std::string_view line) { log.write(references.apply_to_log(line)); };
   Reading reading{.first = std::move(first), .warnings = std::move(warnings)};
-  // The first load takes what has just been checked.
+  // The first load reuses the configuration that has just been checked.
   run.source.read = [&](const auto& warn) -> Result<runtime::ConfigSource> {
     const MutexLock lock(reading.mutex);
     std::optional<CollectorConfig> config = std::exchange(reading.first, std::nullopt);

@@ -40,7 +40,7 @@ std::string format_labels(const WalSeries& series) {
   return "{" + text + "}";
 }
 
-// up{job="a"}: a name, matchers, or both.
+// Parses a selector such as up{job="a"}, which has a metric name, matchers, or both.
 Result<std::vector<LogSelector::Matcher>> parse_selector(std::string_view text) {
   EvaluationBudget budget({.bytes = 128 << 20});
   budget.limit_time(real_clock(), 20s);
@@ -110,7 +110,7 @@ std::string target_table(const WalStatistics& wal) {
   return table.to_string();
 }
 
-// A log of requests has neither hash collisions nor references nor checkpoints.
+// Our queue stores requests, so it has no hash collisions, series references or checkpoints.
 Result<std::string> wal_stats(const WalStatistics& wal, const StatsOptions&) {
   WalSeries all;
   for (const WalSeries& series : wal.series) {

@@ -14,23 +14,23 @@
 namespace alloy::app {
 
 struct WalSeries {
-  std::vector<std::pair<std::string, std::string>> labels;  // Sorted by name.
+  std::vector<std::pair<std::string, std::string>> labels;  // The labels are sorted by name.
   int64_t oldest_ms = std::numeric_limits<int64_t>::max();
   int64_t newest_ms = std::numeric_limits<int64_t>::min();
-  uint64_t samples = 0;  // Histograms are some, too.
+  uint64_t samples = 0;  // Histograms count as samples too.
 
-  // Empty if it has no such label.
+  // Returns the label's value, or an empty text if the series has no such label.
   std::string_view label(std::string_view name) const;
 };
 
 struct WalStatistics {
-  std::vector<WalSeries> series;  // Sorted by their labels.
-  uint64_t first_segment = 0;     // Numbers of the segments' first records.
+  std::vector<WalSeries> series;  // The series are sorted by their labels.
+  uint64_t first_segment = 0;     // A segment is numbered after its first record.
   uint64_t last_segment = 0;
 };
 
-// `directory` is that of the component (below --storage.path) or one within it. What several
-// endpoints get with settings of their own lies there several times, and is counted as often.
+// `directory` is the component's folder (below --storage.path) or one within it. Data for endpoints
+// with different settings is stored, and so counted, several times.
 Result<WalStatistics> read_wal(const std::string& directory);
 
 }  // namespace alloy::app

@@ -11,7 +11,7 @@
 
 namespace alloy::app {
 
-// All of these outlive the parts. The controllers may be made later.
+// The referenced objects outlive the bundle's parts. The controllers may be created later.
 struct BundledProgram {
   const RunOptions& options;
   const std::unique_ptr<runtime::Controller>& controller;

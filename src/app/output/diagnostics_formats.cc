@@ -23,7 +23,7 @@ std::string_view severity_of(const Diagnostic& diagnostic) {
   return diagnostic.severity == syntax::Severity::error ? "error" : "warning";
 }
 
-// The end of the range as the place of its last character.
+// Returns the position of the range's last character.
 Position end_of(const syntax::Range& range) { return range.end.valid() ? range.end : range.start; }
 
 std::string json_position(Position position) {

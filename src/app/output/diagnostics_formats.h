@@ -10,7 +10,7 @@
 namespace alloy::app {
 
 enum class DiagnosticsFormat : unsigned char {
-  text,    // For people: with the lines they are about.
+  text,    // The format for people, with excerpts of the source.
   json,    // {"diagnostics": [{"severity": "error", "message": ..., "file": ..., "start": ...}]}
   sarif,   // SARIF 2.1.0 (OASIS), one run.
   github,  // GitHub's workflow commands: ::error file=...,line=...::message

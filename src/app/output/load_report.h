@@ -12,7 +12,7 @@ namespace alloy::app {
 void print_diagnostics(const syntax::Diagnostics& diagnostics,
                        std::span<const syntax::SourcePointer> sources, Console& console);
 
-// One line: what a reload answers.
+// Describes the failure in one line, for the response to a reload.
 std::string describe_load_failure(const runtime::LoadFailure& failure, std::string_view path);
 
 // Prints what is wrong with the first configuration; the error ends the command.

@@ -48,7 +48,7 @@ void find_object_holders(const Expression& expression, Expressions& holders) {
     holders.insert(&expression);
 }
 
-// The struct that blocks of this type are.
+// Returns the schema of blocks of this type, or null if the type is no block.
 const Schema* block_schema(const MemberType& type) {
   const MemberType* inner = &type;
   while (inner->kind == MemberKind::list || inner->kind == MemberKind::optional)
@@ -115,7 +115,7 @@ class Masker {
   // Every character stays in its column, since messages point at columns.
   void put_stars(std::string& text) const {
     std::vector<Span> hidden = found_;
-    // Without a scheme, nothing shows later that the text is a URL.
+    // A URL without a scheme is hidden now, since later steps wouldn't recognise it.
     std::ranges::copy_if(urls_, std::back_inserter(hidden), [this](const Span& span) {
       const std::string url(content_of(span));
       return (!url.contains("://") && url.contains('@')) ||
@@ -215,7 +215,7 @@ class Masker {
   }
 
   void mask_credentials(const Expression& expression, CredentialTest is_credential) {
-    // A list contains names without values, unless it has whole headers by mistake.
+    // A list should only have header names, but may contain whole headers by mistake.
     if (syntax::as<syntax::ArrayExpression>(expression) != nullptr) {
       const auto has_value = [this](const Span& string) {
         return content_of(string).find_first_of(":=") != std::string_view::npos;
@@ -257,7 +257,7 @@ std::string without_comments(const syntax::File& file, LineBreaks lines) {
   return out.append(text, copied);
 }
 
-// Nothing if the text can't be parsed.
+// Returns the masked text, or nothing if it can't be parsed.
 std::optional<std::string> mask(const syntax::SourcePointer& source, const FindSchema& find_schema,
                                 LineBreaks lines) {
   const auto commented = syntax::parse_file(source);
@@ -267,7 +267,7 @@ std::optional<std::string> mask(const syntax::SourcePointer& source, const FindS
   return Masker(*file, find_schema).apply(lines);
 }
 
-// Goes by names alone, and takes comments for text: they often have an older secret.
+// Finds secrets only by argument names, also in comments, which often have an old secret.
 class ExcerptMasker {
  public:
   ExcerptMasker(std::string& text, const FindSchema& find_schema)
@@ -397,8 +397,8 @@ class ExcerptMasker {
   std::string& text_;
   const FindSchema& find_schema_;
   std::set<const Schema*> learned_;
-  std::set<std::string_view> secret_names_;  // The schemas own them.
-  std::string name_;                         // The last name or string.
+  std::set<std::string_view> secret_names_;  // The schemas own these strings.
+  std::string name_;                         // The last name or string that was scanned.
   std::set<std::string> quoted_words_;
   bool is_secret_name_ = false;
   bool is_in_secret_ = false;

@@ -9,9 +9,9 @@
 
 namespace alloy::app {
 
-// The library whose metrics these are, and how firmly it promises to keep them ("Alpha").
+// The library that a metric comes from, and the metric's stability level ("Alpha").
 struct MetricScope {
-  std::string_view prefix;  // Of the metrics' names.
+  std::string_view prefix;  // The common prefix of the metrics' names.
   std::string_view name;
   std::string_view stability;
 };
@@ -30,11 +30,11 @@ class ScopedMetricSink final : public MetricSink {
   void look_up(const MetricView& metric);
 
   MetricSink& out_;
-  // Those of the last metric, as the next one usually has the same.
+  // These members cache the last metric's details, as the next usually has the same.
   std::string name_;
   const MetricScope* scope_ = nullptr;
   std::string help_;
-  MetricLabels labels_;  // The constant ones, and the scope behind them.
+  MetricLabels labels_;  // The constant labels, followed by the scope's label.
 };
 
 }  // namespace alloy::app

@@ -22,7 +22,7 @@ Result<std::string> read_input(const std::string& path, std::string_view command
 }
 
 Result<> write_output(const std::string& path, std::string_view text) {
-  constexpr mode_t permissions = 0666;  // Less the umask.
+  constexpr mode_t permissions = 0666;  // The umask reduces these permissions.
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, permissions);
   if (file < 0) return std::unexpected(Error::from_errno("open " + path));
   Result<> result;

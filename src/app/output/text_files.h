@@ -9,8 +9,8 @@
 
 namespace alloy::app {
 
-// The whole file, or standard input for "-". For a directory the error says that the command,
-// "format" say, can't do it.
+// Reads the whole file, or standard input for "-". For a directory, the error names `command`, such
+// as "format".
 Result<std::string> read_input(const std::string& path, std::string_view command, Console& console);
 
 // Makes the file, or replaces its content; it keeps its permissions then.

@@ -11,7 +11,7 @@ bool is_number(std::string_view text) {
   return !text.empty() && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
 }
 
-// In the middle; an odd blank goes to the left.
+// Centres the text; an odd space goes to the left.
 std::string centred(const std::string& text, size_t width) {
   const size_t blanks = width - text.size();
   return std::string((blanks + 1) / 2, ' ') + text + std::string(blanks / 2, ' ');

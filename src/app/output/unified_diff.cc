@@ -63,14 +63,14 @@ class ShortestEdits {
     return diagonal == -edits ||
            (diagonal != edits && reach(edits - 1, diagonal - 1) < reach(edits - 1, diagonal + 1));
   }
-  // Returns the start of this way, as a line of `from`.
+  // Returns the line of `from` at which the best path enters the diagonal.
   int64_t start(int64_t edits, int64_t diagonal) const {
     if (edits == 0) return 0;
     return comes_by_adding(edits, diagonal) ? reach(edits - 1, diagonal + 1)
                                             : reach(edits - 1, diagonal - 1) + 1;
   }
 
-  // Goes as far as one more edit leads; true at the end of both lists.
+  // Extends all paths by one edit. Returns true if one reaches the end of both lists.
   bool advance(int64_t edits) {
     std::vector<int32_t> row(static_cast<size_t>(edits + 1), -1);
     bool is_done = false;
@@ -113,7 +113,7 @@ class ShortestEdits {
   std::vector<std::vector<int32_t>> reached_;  // Edits only reach every second diagonal.
 };
 
-// "12,3", "12" for a single line, and "11,0" for none behind line 11.
+// Formats a hunk's range: "12,3", "12" for one line, or "11,0" for no lines after line 11.
 std::string range_text(size_t first, size_t count) {
   if (count == 1) return fmt::format("{}", first + 1);
   return fmt::format("{},{}", count == 0 ? first : first + 1, count);
@@ -169,7 +169,7 @@ class HunkWriter {
 
   const std::vector<Edit>& edits_;
   std::string out_;
-  size_t from_line_ = 0;  // Lines before the place in either text.
+  size_t from_line_ = 0;  // The number of lines already passed in each text.
   size_t to_line_ = 0;
 };
 

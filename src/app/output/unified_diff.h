@@ -6,8 +6,8 @@
 
 namespace alloy::app {
 
-// Empty if the texts are equal. The lines are those of `from` and `to`, which are called the names
-// in the header.
+// Returns the diff from `from` to `to`, with the two names in its header. It is empty if the texts
+// are equal.
 std::string unified_diff(std::string_view from_name, std::string_view from,
                          std::string_view to_name, std::string_view to);
 

@@ -22,7 +22,7 @@ bool is_same(const ConfigurationApi::Sources& left, const ConfigurationApi::Sour
   });
 }
 
-// The first of them, and at the next one how many there are.
+// Returns the first 100 diagnostics, plus one that says how many there are.
 syntax::Diagnostics shown_part(const syntax::Diagnostics& all) {
   constexpr size_t shown_max = 100;
   if (all.size() <= shown_max) return all;
@@ -135,7 +135,7 @@ void ConfigurationApi::add_routes(HttpRouter& router, const std::string& api,
   router.add(api + "configuration", [this](net::ServerRequest) { return pages::ready(show()); },
              {"GET", "HEAD"});
   validation.hides_machine = true;
-  // It only looks at the text: nothing that it names is read or fetched.
+  // The check reads or fetches nothing that the submitted text names.
   const auto check = [validation](pages::ClientEvaluations::Text text, EvaluationBudget& budget) {
     const auto source = runtime::config_from_text("checked.alloy", std::string(text.body));
     JsonWriter json;

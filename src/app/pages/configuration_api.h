@@ -39,8 +39,8 @@ class ConfigurationApi {
  private:
   struct Load {
     WallTime time{};
-    bool is_applied = true;  // Otherwise the configuration before it is still in force.
-    std::string error;       // Empty: it succeeded.
+    bool is_applied = true;  // If false, the previous configuration is still in force.
+    std::string error;       // The error is empty if the load succeeded.
     syntax::Diagnostics diagnostics;
   };
 

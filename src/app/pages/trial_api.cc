@@ -24,10 +24,10 @@ constexpr size_t lines_max = 200;
 // Each value in the blocks may cost a regular expression, or a copy of a line.
 constexpr size_t blocks_bytes_max = 64 << 10;
 constexpr ptrdiff_t values_max = 1000;
-constexpr size_t labels_bytes_max = 16 << 20;  // What all rules together may make and show.
+constexpr size_t labels_bytes_max = 16 << 20;  // The limit for the output of all rules together.
 constexpr Duration trial_time_max = 2s;
 
-// Blocks as a struct. Their expressions see no variable of the environment and no component.
+// Decodes the blocks into a struct. Their expressions can't see the environment or components.
 template <Structure T>
 Result<T> decode_text(std::string text, EvaluationBudget& budget) {
   if (text.size() > blocks_bytes_max || std::ranges::count(text, '=') > values_max)

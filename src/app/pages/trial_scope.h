@@ -5,7 +5,7 @@
 
 namespace alloy::app {
 
-// It hides the parts of the standard library that tell something about the machine.
+// This scope hides the parts of the standard library that reveal facts about the machine.
 class TrialScope final : public Scope {
  public:
   Found resolve(std::span<const std::string_view> path) const override;

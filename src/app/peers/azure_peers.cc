@@ -14,7 +14,7 @@ constexpr std::string_view management = "https://management.azure.com";
 // The URL lists the interfaces. With a tag name, only those with the tag count.
 struct Wanted {
   std::string url;
-  std::string tag_name;  // Empty: all count.
+  std::string tag_name;  // If it is empty, all interfaces count.
   std::string tag_value;
 };
 

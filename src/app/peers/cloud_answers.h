@@ -9,13 +9,13 @@
 
 namespace alloy::app {
 
-// Each question goes through these context and carries one of the tokens.
+// Each request to the cloud uses this context and a token from this source.
 struct CloudClient {
   std::shared_ptr<clouds::CloudContext> cloud_context;
   std::shared_ptr<cloud_tokens::TokenSource> tokens;
 };
 
-// Fails unless the answer is good; what may pass is asked again.
+// Fetches a JSON document, and retries temporary errors. Fails on an error response.
 Task<Result<JsonDocument>> ask_cloud(CloudClient client, std::string url, StopToken stop);
 
 }  // namespace alloy::app

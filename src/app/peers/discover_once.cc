@@ -27,7 +27,7 @@ Result<const ComponentType*> component_type(std::string_view name) {
   return *found;
 }
 
-// Hears what the component says of its first look.
+// Records the targets or the error from the component's first discovery.
 class FirstLook final : public ComponentHost {
  public:
   void set_exports(std::shared_ptr<const void> exports) override {
@@ -35,7 +35,7 @@ class FirstLook final : public ComponentHost {
     targets_ = static_cast<const discovery::Exports*>(exports.get())->targets;
     said_.notify();
   }
-  // A discovery only speaks of its health when it could not look.
+  // A discovery component only reports its health when a lookup has failed.
   void set_health(HealthState, std::string message) override {
     const MutexLock lock(mutex_);
     problem_ = std::move(message);
@@ -92,7 +92,7 @@ Task<Result<TargetList>> discover_once(Executor* executor, std::string_view comp
   TaskGroup running(strand, TaskGroup::Strands::shared);
   running.spawn(looker->run(over.get_token()));
   co_await look.wait(std::move(stop));
-  // After a failed look it exports no targets, and says what was wrong right afterwards.
+  // After a failed lookup, the component exports no targets and only then reports the error.
   co_await boost::asio::post(strand, boost::asio::use_awaitable);
   over.request_stop();
   co_await running.join();

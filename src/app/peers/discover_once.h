@@ -1,4 +1,4 @@
-// Lets the program itself use a discovery component, for a single look at its targets.
+// Lets the program itself run a discovery component once, to get its targets.
 #pragma once
 
 #include <string_view>
@@ -9,8 +9,8 @@
 
 namespace alloy::app {
 
-// Runs the component until it has looked once. `body` are its arguments, in which expressions can
-// name the variables. Errors are those of the arguments, or say why it could not look.
+// Runs the component until its first lookup is done. `body` has its arguments, whose expressions
+// can use `variables`. Fails if the arguments are invalid or the lookup fails.
 Task<Result<TargetList>> discover_once(Executor* executor, std::string_view component,
                                        std::string_view body, Variables variables, StopToken stop);
 

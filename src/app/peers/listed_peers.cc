@@ -38,7 +38,7 @@ Found machine_addresses(const Target& machine, const PeerDiscoveryArguments& arg
   return {machine.get(type == "public_v4" ? "__meta_ec2_public_ip" : "__meta_ec2_private_ip")};
 }
 
-// "web" of "arn:aws:ecs:eu-west-1:1234:task-definition/web:7".
+// Returns the family "web" of "arn:aws:ecs:eu-west-1:1234:task-definition/web:7".
 std::string_view family_of(std::string_view definition) {
   definition.remove_prefix(std::min(definition.find('/') + 1, definition.size()));
   return definition.substr(0, definition.rfind(':'));
@@ -80,7 +80,7 @@ Found server_addresses(const Target& server, const PeerDiscoveryArguments& argum
 struct ListedProvider {
   std::string_view name;
   std::string_view component;
-  // These are the component's arguments. Their expressions find those of the flag in `wanted`.
+  // The component's arguments as text. They read the flag's arguments from the variable `wanted`.
   std::string_view body;
   Found (*addresses)(const Target& target, const PeerDiscoveryArguments& arguments);
 };
@@ -140,8 +140,8 @@ constexpr ListedProvider providers[] = {
      .addresses = server_addresses},
 };
 
-// The bodies name these values. Each is an argument of the flag, or else a variable of the
-// environment, or else a default.
+// A value that the components' arguments refer to. It comes from an argument of the flag, or else
+// from an environment variable, or else from a default.
 struct WantedValue {
   std::string_view name;
   std::string_view argument = name;
@@ -180,7 +180,7 @@ Value values_of(const PeerDiscoveryArguments& arguments) {
     members.push_back({.key = std::string(wanted.name),
                        .value = Value::string(value.empty() ? wanted.usual : value)});
   }
-  // Others may be out of bounds for these credentials.
+  // Only the named ECS cluster is listed, since the credentials may not allow others.
   std::vector<Value> clusters;
   if (const std::string_view cluster = find(arguments, "ecs_cluster"); !cluster.empty())
     clusters.push_back(Value::string(cluster));

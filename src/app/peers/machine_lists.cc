@@ -23,7 +23,7 @@ constexpr int64_t page_size = 100;
 
 std::string query_part(std::string_view text) {
   std::string escaped = escape_url_part(text, UrlPart::query);
-  // Signatures want blanks in this form.
+  // Request signatures need spaces encoded as %20.
   for (size_t at = 0; (at = escaped.find('+', at)) != std::string::npos;)
     escaped.replace(at, 1, "%20");
   return escaped;

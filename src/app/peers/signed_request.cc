@@ -12,7 +12,7 @@ namespace alloy::app {
 namespace {
 
 struct Canonical {
-  std::string names;  // Of the signed headers.
+  std::string names;  // The names of the signed headers.
   std::string hash;
 };
 

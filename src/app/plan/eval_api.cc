@@ -13,7 +13,8 @@
 namespace alloy::app::plan {
 namespace {
 
-// To the evaluator, a block that has no value doesn't exist. Returns an empty text if all have one.
+// Explains a reference to a block without a value, which the evaluator would call nonexistent.
+// Returns an empty text if there is none.
 std::string find_missing_value(const syntax::Expression& expression, const Scope& scope) {
   const auto* const nodes = dynamic_cast<const runtime::SearchableScope*>(&scope);
   if (nodes == nullptr) return "";
@@ -65,7 +66,7 @@ Result<std::string> evaluate_to_text(std::string_view expression, const Scope& s
     const std::string missing = find_missing_value(*(*parsed)->expression(), scope);
     return fail(missing.empty() ? value.error().to_string() : missing);
   }
-  // Quoting makes up to four bytes of one.
+  // Quoting can turn one byte into four.
   if (!budget.take_bytes(4 * unshared_size(*value).bytes)) return fail(budget.refusal());
   std::string text = runtime::text_of(*value, runtime::Strings::shown);
   if (budget.is_spent()) return fail(budget.refusal());

@@ -32,7 +32,7 @@ void add_proof_route(HttpRouter& router, const std::string& storage_path) {
 
 bool is_from_owner(const std::string& storage_path, std::string_view body) {
   const std::string path = proof_file_of(storage_path, body);
-  // A command that is killed leaves its proof behind.
+  // Proof files expire, because a command that is killed leaves its file behind.
   std::error_code ignored;
   return is_self_named_file_of_owner(path) &&
          std::filesystem::last_write_time(path, ignored) > std::chrono::file_clock::now() - 10min;
@@ -48,7 +48,7 @@ Result<> leave_answer(const std::string& storage_path, std::string_view body,
 
 OwnerProof::OwnerProof(std::string_view folder, std::string_view body)
     : path_(proof_file_of(folder, body)) {
-  // The program says so if it finds no proof.
+  // A failure is ignored, since the running program reports a missing proof.
   (void)make_self_named_file(path_);
 }
 
@@ -58,7 +58,7 @@ OwnerProof::~OwnerProof() {
   std::filesystem::remove(answer_file_of(path_), ignored);
 }
 
-// The server has named the folder, so a link or a pipe may wait there.
+// The server chose the folder, so the file could be a planted link or pipe.
 Result<std::string> OwnerProof::answer() const {
   const std::string path = answer_file_of(path_);
   std::error_code ignored;

@@ -11,7 +11,7 @@
 
 namespace alloy::app::plan {
 
-// A GET answers with {"folder": "..."}.
+// A GET of this path returns the storage folder as {"folder": "..."}.
 inline constexpr std::string_view proof_path = "/-/reload/proof";
 void add_proof_route(HttpRouter& router, const std::string& storage_path);
 
@@ -19,11 +19,11 @@ void add_proof_route(HttpRouter& router, const std::string& storage_path);
 bool is_from_owner(const std::string& storage_path, std::string_view body);
 
 inline constexpr std::string_view answer_in_folder_key = "answer_in_folder";
-// Blocks. Uses the proof up, and writes a file that only the owner can read.
+// Blocks. Consumes the proof, and writes the answer to a file that only the owner can read.
 Result<> leave_answer(const std::string& storage_path, std::string_view body,
                       std::string_view answer);
 
-// The file exists as long as this object, if the user may make it.
+// Keeps the proof file for this object's lifetime, if the user is allowed to create it.
 class OwnerProof {
  public:
   OwnerProof(std::string_view folder, std::string_view body);
@@ -31,7 +31,7 @@ class OwnerProof {
   OwnerProof(const OwnerProof&) = delete;
   OwnerProof& operator=(const OwnerProof&) = delete;
 
-  // Fails unless the program has left one.
+  // Reads the answer file, and fails if the running program hasn't written one.
   Result<std::string> answer() const;
 
  private:

@@ -71,8 +71,8 @@ size_t count_endpoints(const BlockSettings& block) {
   return endpoints.size();
 }
 
-// Returns the ids of the blocks that lead to a running component, as a sketch has them, the
-// outermost first.
+// Returns the ids of the blocks that enclose a running component, outermost first, in the form that
+// a configuration's sketch uses.
 std::vector<std::string> blocks_above(std::string_view global_id) {
   std::vector<std::string> ids;
   std::string id;
@@ -118,7 +118,7 @@ std::vector<std::string_view> items_above(std::string_view global_id) {
   return parts;
 }
 
-// Returns the readers of a writer or an exporter that get no heir, by the rules of the queues.
+// Returns a writer's or exporter's queue readers whose backlog no destination would take over.
 std::vector<std::string> orphans_of(const std::string& id, const Running& running,
                                     const runtime::ReloadEffects& effects) {
   const auto keys_of = [](const RunningComponent& component) {
@@ -129,7 +129,7 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
   std::vector<std::string> of_family;
   for (const auto& [other, effect] : effects) {
     if (name_in(other) != name_in(id)) continue;
-    // A backlog only enters or leaves an item for a writer that gets a new destination.
+    // A backlog only moves into or out of a foreach item if the writer gets a new destination.
     const auto is_new = [&](const std::string& key) {
       return !running.contains(other) || !outgoing::is_served_by(key, keys_of(running.at(other)));
     };
@@ -141,7 +141,7 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
       if (other == id) own.push_back({key, {}});
     }
   }
-  // An address or a token that another component gives up is no move or renewal.
+  // A destination that another component gives up isn't a new address or token of this one.
   for (const auto& [other, component] : running) {
     const auto effect = effects.find(other);
     if (other == id || effect == effects.end()) continue;
@@ -196,7 +196,7 @@ bool has_unknown_blocks(const BlockSettings& block) {
 std::vector<ChangedArgument> arguments_in_words(const runtime::ReloadEffect& effect,
                                                 const BlockSettings& before,
                                                 const BlockSettings& after) {
-  // A sketch can't number the blocks that come from an unknown list.
+  // Blocks that come from a list with unknown content can't be numbered.
   const bool has_numbers = !has_unknown_blocks(before) && !has_unknown_blocks(after);
   std::set<std::string_view> paths;
   for (const std::string& path : effect.arguments)
@@ -261,8 +261,8 @@ Changes changes_of_effects(const runtime::ReloadEffects& effects, const Changes&
   return changes;
 }
 
-// The child of a foreach is named after its item. It gets a number instead if that may come from
-// the environment, and so do the children within it.
+// Ids contain the names of foreach items. A name that may come from the environment is shown as a
+// number instead, and so are the names nested in it.
 class ShownIds {
  public:
   // Both settings outlive this object.
@@ -301,7 +301,7 @@ class ShownIds {
 
   const Settings& before_;
   const Settings& after_;
-  std::map<std::string, std::map<std::string, size_t>> numbers_;  // By foreach and child.
+  std::map<std::string, std::map<std::string, size_t>> numbers_;  // Keyed by foreach and item.
 };
 
 }  // namespace
@@ -323,7 +323,7 @@ Plan make_plan(const Settings& before, const Settings& after, const Running& run
     const bool stays = !is_removed(id) && std::ranges::none_of(blocks_above(id), is_removed);
     if (component.waiting_items > 0) {
       std::string_view fate = fate_among(orphans, component);
-      // The copy of a processor only sees the present exporters, so its text has to tell.
+      // A processor's dry run only sees the present exporters, so its configuration text decides.
       if (fate.empty() && (!plan.is_prepared || (changes.contains(id) && !has_own_backends(id))))
         fate = stays ? fate_of(id, before, after) : loses_owner;
       if (!fate.empty()) plan.data_at_risk.push_back({id, component.waiting_items, fate});

@@ -1,6 +1,6 @@
-// What a reload would do. A prepared reload says which arguments of which components change, and
-// the sketches of the two texts give the words for it. For a text that may not be prepared, they
-// are all that there is.
+// Describes what a reload would do. A prepared reload tells which arguments change, and outlines
+// (sketches) of the two configurations supply the wording. If the reload may not be prepared, the
+// plan comes from the sketches alone.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +16,13 @@ namespace alloy::app::plan {
 struct RunningComponent {
   bool has_ended = false;
   uint64_t waiting_items = 0;
-  std::set<std::string> reader_keys;  // They name the destinations of its queues.
+  std::set<std::string> reader_keys;  // They identify the destinations of the component's queues.
 };
-using Running = std::map<std::string, RunningComponent>;  // By global id.
+using Running = std::map<std::string, RunningComponent>;  // The key is the global id.
 
 struct ChangedArgument {
   std::string path;
-  std::string before;  // Empty if it isn't set, like `after`.
+  std::string before;  // `before` and `after` are empty if the argument isn't set.
   std::string after;
 };
 
@@ -30,7 +30,7 @@ struct Change {
   std::string_view action;  // "add", "change", "restart" or "remove".
   std::string id;
   std::vector<ChangedArgument> arguments = {};
-  std::string_view reason = {};  // It explains a restart, or warns.
+  std::string_view reason = {};  // The reason for a restart, or a warning.
 };
 
 struct DataAtRisk {

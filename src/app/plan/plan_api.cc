@@ -110,13 +110,13 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
   Settings before;
   Settings after;
-  // A module may be failing in the configuration in force, which the next one is to mend.
+  // Errors in the running configuration are ignored, since the new one may fix a failing module.
   (void)sketch_into(before, in_force, context, budget);
   const Result<> sketched = sketch_into(after, next.files, context, budget);
   if (budget.is_spent()) return too_much_work(budget.refusal());
   if (!sketched && sketched.error().kind() == ErrorKind::full)
     return too_much_work(sketched.error().message());
-  // For the owner, the prepared reload judges the structure.
+  // If the owner asks, preparing the reload finds these mistakes instead.
   if (asker != Asker::owner && !sketched)
     return fail("the configuration has mistakes:\n" + sketched.error().message());
   if (asker != Asker::owner)

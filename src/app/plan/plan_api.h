@@ -28,7 +28,7 @@ struct PlanContext {
   Executor& executor;
   const outgoing::StoredData& stored;
   const ReferenceMask* references = nullptr;
-  // It is null unless the program's file has another format than ours.
+  // The converter is null unless the configuration is in another program's format.
   std::function<Result<runtime::ConfigSource>(const syntax::Source&)> convert = nullptr;
 };
 
@@ -40,7 +40,7 @@ using OwnerWork = Result<net::ServerResponse> (*)(pages::ClientEvaluations::Text
 net::Handler owner_handler(const PlanContext& context, const pages::ClientEvaluations& evaluations,
                            OwnerWork work);
 
-// Adds those of `alloy plan` and `alloy eval`.
+// Adds the routes for `alloy plan` and `alloy eval`.
 void add_routes(HttpRouter& router, const pages::ClientEvaluations& evaluations,
                 const PlanContext& context);
 

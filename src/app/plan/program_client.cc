@@ -41,7 +41,7 @@ FlagSet ProgramClient::flags() {
 Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWriter request) const {
   if (login.username.empty() != login.password_file.empty())
     return fail("--username and --password-file need each other", ErrorKind::invalid);
-  // Without this, somebody who guesses the request could use its proof while that exists.
+  // Without a nonce, somebody who guesses the request could use its proof file.
   std::random_device random;
   request.key("nonce").text(
       fmt::format("{:x}{:x}{:x}{:x}", random(), random(), random(), random()));
@@ -55,7 +55,7 @@ Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWrite
   const std::string url = endpoint.substr(0, endpoint.find_last_not_of('/') + 1);
   std::optional<OwnerProof> proof;
   if (!omits_proof) {
-    // An earlier release has no such route.
+    // A failure is tolerated, because earlier releases don't have this route.
     const auto place = fetch_object(*executor, *client, {.url = url + std::string(proof_path)});
     const std::string_view folder = place ? place->root()["folder"].text() : "";
     // A zero byte would cut the proof's name off, and so let the server name any file.

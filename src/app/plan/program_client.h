@@ -19,7 +19,7 @@ struct ProgramClient {
 
   // The flags point into this object.
   FlagSet flags();
-  // The request is an object that is still open. An error in the answer becomes that of the result.
+  // `request` is a JSON object that isn't closed yet. An error in the answer is returned as such.
   Result<JsonDocument> post(std::string_view path, pages::JsonWriter request) const;
 };
 

@@ -39,7 +39,7 @@ std::optional<Setting> setting_of(const Schema* schema, std::string_view name, c
   const Value decoded = encode_value(type, found.member());
   if (found.field->presence == Presence::optional && equal(decoded, standard)) return std::nullopt;
   if (may_be_secret(*found.field)) return setting;
-  // "60s" and "1m" are the same.
+  // Durations are normalised, so that "60s" and "1m" compare equal.
   if (type.kind == MemberKind::duration) setting.meaning = text_of(decoded, Strings::shown);
   setting.shown = hide_url_secrets(text_of(shown_value(*found.field, value), Strings::shown));
   return setting;
@@ -49,7 +49,7 @@ std::optional<Setting> setting_of(const Schema* schema, std::string_view name, c
 class Flattener {
  public:
   struct Place {
-    std::string path;  // Empty, or it ends with a dot.
+    std::string path;  // The path is empty or ends with a dot.
     const Schema* schema = nullptr;
     const runtime::BlockContext* context = nullptr;
   };

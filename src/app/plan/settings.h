@@ -11,15 +11,15 @@
 namespace alloy::app::plan {
 
 struct Setting {
-  std::string meaning;  // For comparisons only: it may contain secrets.
+  std::string meaning;  // The value for comparisons only, since it may contain secrets.
   std::string shown;
 };
 
 struct BlockSettings {
-  std::string name;                         // "loki.write"
+  std::string name;                         // For example "loki.write".
   std::map<std::string, Setting> settings;  // The key is a path: "endpoint[0].url".
   bool has_hidden_components = false;       // See SketchedBlock.
-  bool has_items_from_environment = false;  // It is about the collection of a foreach.
+  bool has_items_from_environment = false;  // A foreach's items depend on the environment.
 };
 
 // The key is the global id, such as "foreach.a/*/loki.write.b".

@@ -116,7 +116,7 @@ runtime::ControllerOptions Program::controller_options() {
           .stop = stop_.get_token()};
 }
 
-// The same program, but no services: they belong to the local configuration.
+// The remote controller configures no services, since they belong to the local configuration.
 runtime::ControllerOptions Program::remote_controller_options() {
   runtime::ControllerOptions options = controller_options();
   options.id = "remotecfg";

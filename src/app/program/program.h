@@ -66,7 +66,7 @@ class Program {
   HttpService make_http_service();
   std::optional<SupportBundleParts> support_bundle();
 
-  // These and run() are in run_program.cc.
+  // The following functions and run() are defined in run_program.cc.
   static Task<runtime::LoadResult> load(Program* self);
   static Task<> live(Program* self);
   void give_up(const std::string& what, const Error& why);
@@ -84,7 +84,7 @@ class Program {
   const ReferenceMask* const references_ = options_.source.references;
   const runtime::ValidateOptions validation_ = strict_validation(options_.source);
   Console& console_;
-  std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // Null: plain connections.
+  std::shared_ptr<const net::TlsPeerContext> cluster_tls_;  // It is null without TLS.
   const MemoryLimit memory_limit_;
   Signals& signals_;
   std::shared_ptr<LogSink> log_sink_ = std::make_shared<LogSink>(options_.write_log);
@@ -143,9 +143,9 @@ class Program {
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   std::atomic<bool> has_loaded_ = false;
   SerialMutex storing_server_block_;                      // Two reloads may end at the same time.
-  StoredGuards converted_guards_{options_.storage_path};  // They are for --config.format.
+  StoredGuards converted_guards_{options_.storage_path};  // Guards for --config.format.
   runtime::ModuleLock module_lock_;
-  runtime::ModuleLock remote_module_lock_;  // It allows any module.
+  runtime::ModuleLock remote_module_lock_;  // This lock allows any module.
   Services services_;
   std::unique_ptr<runtime::Controller> remote_controller_;  // Runs the remote configuration.
   std::unique_ptr<remotecfg::Service> remotecfg_;

@@ -17,8 +17,8 @@ namespace alloy::app {
 using runtime::LoadFailure;
 using runtime::LoadResult;
 
-// Loads the configuration, and tells the cluster which one is in force afterwards: what was refused
-// is not.
+// Loads the configuration, and tells the cluster which one is in force afterwards. After a refusal,
+// that is still the old one.
 Task<LoadResult> Program::load(Program* self) {
   self->configuration_api_.loading();
   LoadResult loaded = co_await self->controller_->load_path(self->config_path_);
@@ -46,7 +46,7 @@ Task<LoadResult> Program::load(Program* self) {
   if (const std::string hash = self->controller_->hash(); !hash.empty())
     self->cluster_.set_configuration(hash);
   self->unowned_folders_.configuration_loaded();
-  // A reload whose components fail is in force, but a start isn't.
+  // A reload takes effect even if components fail, but the first load doesn't.
   const bool is_start = loaded && !self->has_loaded_.exchange(true);
   if (!loaded && (!self->has_loaded_ || loaded.error().stage != LoadFailure::Stage::evaluation))
     co_return loaded;
@@ -75,7 +75,7 @@ Result<int> Program::run() {
   return status_;
 }
 
-// Ends the program before it has begun.
+// Ends the program after an error during startup.
 void Program::give_up(const std::string& what, const Error& why) {
   log_sink_->configure(LogLevel::info, LogFormat::logfmt);
   if (why.kind() != ErrorKind::stopped) {
@@ -92,7 +92,7 @@ Task<> Program::live(Program* self) {
                                            {"branch", v.branch},
                                            {"revision", v.revision}});
   const auto tell = [self](std::string_view what, const Error& why) {
-    // At once, whatever the configuration will say of logging.
+    // Log the warning at once, without waiting for the configuration's logging settings.
     self->log_sink_->configure(LogLevel::info, LogFormat::logfmt);
     self->logger_.warn(what, {{"err", why}});
   };
@@ -134,11 +134,11 @@ Task<> Program::live(Program* self) {
   }
   const Duration grace = co_await time_for_stop(&self->options_, &self->metrics_, &real_clock());
   self->grace_period_.last_until(real_clock().steady() + grace);
-  // The others take over our share before we let go of it.
+  // The other nodes take over this node's targets before it stops its components.
   cluster_stop.request_stop();
   co_await cluster_group.join();
   co_await remote_group.join();
-  // Its receivers are still there.
+  // Log forwarding stops while its receivers still exist.
   log_stop.request_stop();
   co_await log_group.join();
   co_await self->remote_controller_->shutdown();
@@ -223,7 +223,7 @@ Result<int> run_program(const RunOptions& options, const std::string& config_pat
   TRY(auto tls, cluster_tls(options.cluster));
   TRY(MemoryLimit memory_limit, find_memory_limit(memory_limit_sources()));
   set_up_process(memory_limit.bytes);
-  Signals signals;  // Before any thread, so that all of them have the signals blocked.
+  Signals signals;  // Create this before any thread, so that all threads block the signals.
   TRY(auto executor, Executor::create());
   return Program(options, config_path, console, signals, std::move(executor), std::move(tls),
                  std::move(memory_limit), one_shot_run)

@@ -14,11 +14,11 @@ namespace alloy::app {
 
 // Work that ends by itself, for commands that need running components.
 struct OneShotRun {
-  runtime::ConfigSource source;   // Takes the place of the files.
-  std::function<bool()> is_done;  // It is asked again and again, and may block.
+  runtime::ConfigSource source;   // It replaces the configuration files.
+  std::function<bool()> is_done;  // This callback is polled, and may block.
 };
 
-// The exit status, or the error that ends the command. Uses the process's signals.
+// Returns the exit status, or the error that ends the command. Handles the process's signals.
 Result<int> run_program(const RunOptions& options, const std::string& config_path, Console& console,
                         const OneShotRun* one_shot_run = nullptr);
 

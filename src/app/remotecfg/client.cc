@@ -14,7 +14,7 @@ constexpr Duration call_timeout = 30s;
 constexpr Duration unregister_timeout = 1s;
 constexpr size_t answer_bytes_max = 64 << 20;
 
-// Without the `Post "url": ` in front, and with the code that Connect gives it.
+// Replaces the `Post "url": ` in front of an error with Connect's error code.
 Error unavailable(const Error& error) {
   std::string_view message = error.message();
   if (message.starts_with("Post \""))
@@ -24,7 +24,7 @@ Error unavailable(const Error& error) {
   return Error(fmt::format("{}: {}", code, message), error.kind());
 }
 
-// A URL without a scheme, as those of gRPC are.
+// Tells whether the URL has no scheme, like a gRPC address.
 bool lacks_scheme(const std::string& url) {
   const auto parsed = net::parse_url(url);
   return !url.contains("://") && (!parsed || parsed->scheme.empty());

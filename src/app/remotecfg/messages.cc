@@ -21,7 +21,7 @@ ProtobufWriter encode_status(const StatusReport& report) {
   return out;
 }
 
-// A map of files, in which a single one has no name.
+// Encodes the configuration as a map of files with a single unnamed entry.
 ProtobufWriter encode_effective_config(const std::string& text) {
   ProtobufWriter file;
   file.text(1, text);
@@ -42,7 +42,7 @@ class Reader {
   explicit Reader(std::string_view bytes) : wire_(bytes) {}
 
   bool at_end() const { return wire_.at_end(); }
-  // The next field; its content is in number or text.
+  // Reads the next field into `number` or `text`.
   Result<> next() {
     TRY(const uint64_t key, varint());
     field = key >> 3;

@@ -27,7 +27,7 @@ struct Collector {
 
 struct ConfigRequest {
   std::string hash;  // The hash that the server last gave its configuration.
-  // Only what has changed since it was last received.
+  // These fields are only sent if they have changed since the server last received them.
   std::optional<StatusReport> status;
   std::optional<std::string> effective_config;
 };

@@ -21,16 +21,16 @@ namespace {
 
 constexpr Duration poll_frequency_min = 10s;
 constexpr int64_t jitter_milliseconds = 100;
-// Each attempt interrupts the configuration that runs, so they become rarer up to this.
+// Each retry interrupts the running configuration, so the pause grows up to this limit.
 constexpr Duration retry_pause_max = 1h;
 constexpr Duration unload_wait_max = 30s;
-// Such a file has a byte for each load of the cached configuration that has not come to its end.
+// The file with this suffix has one byte per unfinished load of the cached configuration.
 constexpr const char* loading_suffix = ".loading";
 constexpr size_t unfinished_loads_max = 2;
 constexpr std::string_view hash_name = "remotecfg_hash";
 constexpr std::string_view refused_name = "remotecfg_refused_hash";
 
-// FNV-1, 32 bits, as eight digits: what Grafana Alloy calls contents and cache files by.
+// Returns the 32-bit FNV-1 hash as 8 digits, Grafana Alloy's id for contents and cache files.
 std::string short_hash(std::string_view bytes) {
   uint32_t hash = 0x811c9dc5;
   for (const char byte : bytes) {
@@ -125,7 +125,7 @@ Result<std::shared_ptr<Service::Connection>> Service::connect(const Arguments& a
   const bool goes_on =
       last && last->url == arguments.url && last->collector.id == connection->collector.id;
   connection->conversation = goes_on ? last->conversation : std::make_shared<Conversation>();
-  // Other arguments may mean another configuration: they never share a file.
+  // Each set of arguments has its own cache file, since it may select another configuration.
   TRY(const auto key, body_json(arguments));
   const std::filesystem::path storage = options_.storage_path;
   connection->cache_path = storage / "remotecfg" / short_hash(arguments.id + key);
@@ -161,7 +161,7 @@ Task<Result<>> Service::configure(std::shared_ptr<const void> given) {
   co_return Result<>();
 }
 
-// A trial would register the collector with the server.
+// A trial run isn't made, because it would register the collector with the server.
 std::string_view Service::doubt_about(const void* arguments) const {
   if (static_cast<const Arguments*>(arguments)->url.empty()) return {};
   return "not tried; the reload may fail if its server can't be asked";
@@ -204,7 +204,7 @@ Task<> Service::follow(std::shared_ptr<Connection> connection, StopToken stop) {
 }
 
 Task<> Service::begin(std::shared_ptr<Connection> connection, StopToken stop) {
-  // Nobody knows yet which configuration it will be.
+  // The hash metric is cleared while it is unknown which configuration will run.
   if (!is_loaded_) metrics_.clear_hash();
   metrics_.attempts.add();
   auto answer = co_await ask(connection, stop);
@@ -217,14 +217,14 @@ Task<> Service::begin(std::shared_ptr<Connection> connection, StopToken stop) {
                           {{"err", answer.error()}});
     const std::string former = loaded_;
     co_await use_cache(connection);
-    // The cache of other arguments may be older than what the server takes for applied.
+    // The cache for the new arguments may be older than what the server believes is applied.
     if (loaded_ != former) {
       connection->conversation->hash.clear();
       connection->conversation->received.clear();
     }
   }
   co_await report(connection, stop);
-  // Grafana Alloy does so at its start, after it has asked.
+  // Grafana Alloy also registers again at its start, after the first poll.
   if (!std::exchange(has_begun_, true)) co_await register_again(connection, stop);
 }
 
@@ -259,7 +259,7 @@ void Service::note_failure(Connection& connection, const Error& error) {
   connection.conversation->status = {Status::failed, error.message()};
 }
 
-// One call; status and configuration go along only if they are news to the server.
+// Polls the server once. The status and the configuration are only sent if they have changed.
 Task<Result<ConfigAnswer>> Service::ask(std::shared_ptr<Connection> connection, StopToken stop) {
   const std::shared_ptr<Conversation> c = connection->conversation;
   ConfigRequest request{.hash = c->hash};
@@ -277,8 +277,8 @@ Task<Result<ConfigAnswer>> Service::ask(std::shared_ptr<Connection> connection, 
   co_return answer;
 }
 
-// Tells the server how it went, if that is news. What it answers is left for the next poll, which
-// gets it again: the hash that is sent stays that of what was used.
+// Reports the load's status to the server if it has changed. The answer is ignored; the next poll
+// gets it again, since it still sends the hash of the configuration in use.
 Task<> Service::report(std::shared_ptr<Connection> connection, StopToken stop) {
   const Conversation& conversation = *connection->conversation;
   if (conversation.sent_status == conversation.status && conversation.sent_config == loaded_)
@@ -299,8 +299,8 @@ Task<> Service::use_answer(std::shared_ptr<Connection> connection, ConfigAnswer 
   if (is_old) co_return co_await go_on(std::move(connection));
   conversation.postponed.reset();
   metrics_.set_refused("");
-  // After a restart, the last good configuration has to run before it can be kept. A bad one would
-  // otherwise get at its queues.
+  // After a restart, the last good configuration must run first, so that it can be kept if the new
+  // one fails. Otherwise a bad configuration would get at its queues.
   std::error_code ignored;
   if (options_.keeps_on_failure && !is_loaded_ &&
       std::filesystem::exists(connection->cache_path, ignored))
@@ -311,7 +311,7 @@ Task<> Service::use_answer(std::shared_ptr<Connection> connection, ConfigAnswer 
 
 // The server has nothing new.
 Task<> Service::go_on(std::shared_ptr<Connection> connection) {
-  // The server's configuration is of no use, but the cached one may only have lacked a file.
+  // The cached configuration is retried, since it may only have failed for a missing file.
   if (std::error_code ignored;
       !is_loaded_ && std::filesystem::exists(connection->cache_path, ignored)) {
     const uint64_t polls = ++connection->idle_polls;
@@ -375,7 +375,7 @@ void Service::refuse(Connection& connection, std::string content, const Error& w
   metrics_.set_refused(std::move(hash));
 }
 
-// The server is not asked for it again: it may answer that nothing has changed.
+// Keeps the content for a retry, since the server may answer a new poll with "not modified".
 void Service::postpone(Connection& connection, std::string content) {
   std::optional<Postponed>& postponed = connection.conversation->postponed;
   const int64_t last = postponed ? postponed->pause : 0;
@@ -390,7 +390,7 @@ void Service::confirm(Connection& connection) {
   if (!is_loaded_ || connection.conversation->received != sha256_hex(loaded_)) return;
   connection.conversation->status = {Status::applied, ""};
   metrics_.successful.set(1);
-  // Other arguments have another place for it.
+  // The cache file depends on the arguments, so it may not have this configuration yet.
   if (const auto cached = read_file(connection.cache_path); !cached || *cached != loaded_)
     keep(connection);
 }
@@ -422,7 +422,7 @@ Task<> Service::use_cache(std::shared_ptr<Connection> connection) {
                           {{"cache_path", connection->cache_path}, {"err", content.error()}});
     co_return;
   }
-  // A load runs on many threads, so every end of the process during it counts against it.
+  // A load runs on many threads, so any exit of the process during the load is blamed on it.
   const std::string note_path = connection->cache_path + loading_suffix;
   const std::string attempts = read_file(note_path).value_or("");
   std::error_code ignored;
@@ -452,7 +452,7 @@ Task<> Service::use_cache(std::shared_ptr<Connection> connection) {
 }
 
 Task<Result<>> Service::load(std::string content) {
-  // If nothing was ever loaded, there is nothing to take away either.
+  // An empty configuration needs no load if nothing was loaded before.
   if (!content.empty() || !loaded_.empty()) {
     const auto source = runtime::config_from_text("", content, options_.module_path);
     const auto loaded = co_await options_.controller.load(source);

@@ -48,7 +48,7 @@ struct ServiceOptions {
   const Services& services;
   std::string storage_path;
   std::string module_path;        // The module path of the program's own configuration.
-  bool keeps_on_failure = false;  // As the controller does.
+  bool keeps_on_failure = false;  // This matches the controller's setting.
 };
 
 class Service final : public runtime::ConfiguredService {
@@ -71,8 +71,8 @@ class Service final : public runtime::ConfiguredService {
     explicit Metrics(MetricRegistry& registry);
 
     MetricRegistry& registry;
-    std::optional<std::string> hash;  // The label of remotecfg_hash; empty: no configuration.
-    std::string refused_hash;         // The label of remotecfg_refused_hash; empty: none.
+    std::optional<std::string> hash;  // The label of remotecfg_hash, if a configuration runs.
+    std::string refused_hash;         // The label of remotecfg_refused_hash, or empty.
     Gauge& successful;
     Gauge& not_modified;
     Gauge& success_time;
@@ -84,19 +84,19 @@ class Service final : public runtime::ConfiguredService {
     void clear_hash();
     void set_refused(std::string new_hash);
   };
-  // A configuration that could not be loaded for a reason that may pass, while another one runs.
+  // A configuration whose load failed for a possibly temporary reason, while another one runs.
   struct Postponed {
     std::string content;
-    int64_t polls_left = 0;  // Until it is tried again,
-    int64_t pause = 0;       // and how many there were after the last attempt.
+    int64_t polls_left = 0;  // The number of polls until the next attempt.
+    int64_t pause = 0;       // The length of the current pause, in polls.
   };
   // The state that this collector and its server share. Only used while polling.
   struct Conversation {
-    std::string hash;  // As the server calls the content that was used last.
+    std::string hash;  // The server's hash of the configuration that was used last.
     std::optional<StatusReport> sent_status;
     std::string sent_config;
     StatusReport status;
-    std::string received;  // SHA-256 of what came last, good or bad.
+    std::string received;  // The SHA-256 of the last received configuration, valid or not.
     std::optional<Postponed> postponed;
   };
   // The connection and client of one configuration of this service.
@@ -108,11 +108,11 @@ class Service final : public runtime::ConfiguredService {
     Client client;
     Duration poll_frequency{};
     std::string cache_path;
-    // Goes on when only other arguments change.
+    // The conversation is kept as long as the URL and the collector's id stay the same.
     std::shared_ptr<Conversation> conversation;
-    StopSource abandoned;  // Its calls end when the program stops, or its server is replaced.
+    StopSource abandoned;  // Cancels calls when the program stops or the server is replaced.
     bool is_registered = false;
-    uint64_t idle_polls = 0;  // These polls brought nothing new while no configuration ran.
+    uint64_t idle_polls = 0;  // Counts polls without news while no configuration runs.
   };
 
   Result<std::shared_ptr<Connection>> connect(const Arguments& arguments);
@@ -141,10 +141,10 @@ class Service final : public runtime::ConfiguredService {
   Metrics metrics_;
   Event changed_;
   Event unloaded_;
-  // The content that runs, and whether there is any. Only while polling.
+  // The running configuration's text, and whether there is one. Only the polling task uses them.
   std::string loaded_;
   bool is_loaded_ = false;
-  bool has_begun_ = false;  // Once since the start of the program.
+  bool has_begun_ = false;  // The first poll since the program's start has been made.
   Mutex mutex_;
   std::shared_ptr<Connection> connection_ GUARDED_BY(mutex_);
 };

@@ -1,5 +1,5 @@
-// For tests: requests of OTLP in which long texts meet many small parts. A component that repeats
-// the one with each of the others makes thousands of times their size.
+// For tests: OTLP requests that combine long texts with many small parts. A component that copies
+// the texts for each part produces thousands of times the request's size.
 #pragma once
 
 #include <bit>
@@ -18,10 +18,10 @@
 namespace alloy::app {
 
 struct RequestShape {
-  std::string name;  // "traces 1.2.2.11" has the numbers down to the repeated field.
+  std::string name;  // Such as "traces 1.2.2.11": the field numbers down to the repeated field.
   otlp::Signal signal;
   std::string encoded;
-  bool is_alike = false;  // It has many attributes, as another shape has in a more likely place.
+  bool is_alike = false;  // Another shape has its many attributes in a more typical place.
 };
 
 struct ShapeSize {
@@ -32,8 +32,8 @@ struct ShapeSize {
 
 class RequestShapes {
  public:
-  // Returns one for each repeated field, in which all other texts are long. If that field has
-  // items, a long resource ends the request early, so a second shape has a short one.
+  // Returns one shape per repeated field, with all other texts long. If that field holds items, a
+  // long resource would end the request early, so a second shape has a short resource.
   static std::vector<RequestShape> all(ShapeSize size) {
     using namespace otlp::field_table;
     std::vector<RequestShape> shapes;
@@ -66,8 +66,8 @@ class RequestShapes {
     return is_packed(field) || (field > any_value && !contains(single, field) && !is_data(field));
   }
 
-  // Attributes are looked into once, in an item. The later field of a metric is the
-  // sum, which has more to it than the gauge.
+  // Attributes are explored only once, within an item. Fields are visited from last to first, so a
+  // metric's sum comes before its simpler gauge.
   void explore(Shape message) {
     const auto& fields = otlp::field_table::fields_of[message];
     for (auto number = static_cast<uint32_t>(fields.size() - 1); number > 0; --number) {
@@ -123,7 +123,7 @@ class RequestShapes {
     return out.bytes();
   }
 
-  // A value and a metric have one of their alternatives, and items have no parts unless asked.
+  // A value or metric gets just one of its oneof fields, and items only get requested sub-parts.
   static bool is_left_out(Shape message, uint32_t number, uint32_t next) {
     const auto& fields = otlp::field_table::fields_of[message];
     const Shape field = fields[number];

@@ -17,7 +17,7 @@ inline constexpr std::string_view http_client = "client {\n endpoint = \"http://
 inline constexpr std::string_view grpc_client =
     "client {\n endpoint = \"ADDRESS\"\n tls {\n insecure = true\n}\n}\n";
 
-// A variant is listed if it has a writer of its own.
+// An exporter's variant is listed if it has its own code for writing requests.
 inline ShapedArguments exporter_arguments() {
   const std::string http(http_client);
   const std::string grpc(grpc_client);
@@ -72,7 +72,7 @@ inline ShapedArguments exporter_arguments() {
       {"zipkin", http}};
 }
 
-// Each is told to repeat as much as it can. The variable `next` takes everything.
+// Each processor is set up to copy as much data as it can. `next` receives all its output.
 inline ShapedArguments processor_arguments() {
   const std::string all = "\noutput {\n traces = [next]\n metrics = [next]\n logs = [next]\n}\n";
   const std::string metrics = "\noutput {\n metrics = [next]\n}\n";

@@ -131,7 +131,7 @@ Result<> remove_queues_elsewhere(const std::string& path) {
 }
 
 Result<> remove_folder(const std::string& path) {
-  // A running program may put its mark into each folder of a component that it finds meanwhile.
+  // Removal is retried, because a running program may put a marker file into the folder meanwhile.
   constexpr int attempts_max = 10;
   std::error_code problem;
   for (int attempt = 0; attempt < attempts_max; ++attempt) {

@@ -32,7 +32,7 @@ struct FolderContents {
   uint64_t bytes = 0;
   // Samples, lines, spans or profiles that haven't been sent. A held batch counts as one.
   uint64_t waiting_items = 0;
-  // Tells whether it has more than queues, such as read positions or the files of Grafana Alloy.
+  // The folder has more than queues, such as read positions or Grafana Alloy's files.
   bool has_other_files = false;
 
   bool is_empty() const { return waiting_items == 0 && !has_other_files; }

@@ -16,7 +16,7 @@ namespace {
 using runtime::Model;
 using runtime::ModelBlock;
 
-// Returns the block, and those outside of modules that it needs.
+// Returns the wanted block and the top-level blocks that it depends on.
 std::set<const ModelBlock*> needed_by(const Model& root, const ModelBlock& wanted) {
   std::set<const ModelBlock*> needed = {&wanted};
   std::vector<const ModelBlock*> open = {&wanted};

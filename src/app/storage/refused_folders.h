@@ -10,7 +10,7 @@ namespace alloy::app {
 
 // The requests of a tenant that a destination has refused for the same reason.
 struct RefusedGroup {
-  outgoing::RefusedRequest last;  // Without its payload.
+  outgoing::RefusedRequest last;  // The latest request, without its payload.
   WallTime first_time;
   uint64_t requests = 0;
   uint64_t items = 0;

@@ -164,7 +164,7 @@ Result<int> return_held_lines(const StorageOptions& options, const Invocation& c
   const std::string& folder = call.arguments[0];
   TRY(const StorageLock lock, claim_folder(storage, folder));
   if (!lock.is_held()) return fail("stop the program first: held lines go back to their source");
-  // Opening the source's files would take back what it has set aside, with its former owner.
+  // Data is moved first: opening the source's files would take it back, with its former owner.
   TRY(const std::string own, has_refused_requests(folder)
                                  ? folder
                                  : move_to_own_storage(storage, folder, options.through));

@@ -16,7 +16,7 @@ constexpr Duration owner_may_come = 50s;
 // A renamed component takes over its backlog when it begins to run, which is soon after the load.
 constexpr Duration settling_time_max = 5s;
 
-// A note outlasts its request, because a source may still have a copy of that.
+// A crash note outlives its request, because a source may still have a copy of the request.
 void expire_crash_notes(const std::string& folder) {
   const auto oldest = std::chrono::file_clock::now() - 24h;
   std::error_code problem;
@@ -105,7 +105,7 @@ UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {
   unowned.waiting_items = contents->waiting_items;
   unowned.is_empty = contents->is_empty();
   const std::ofstream mark(std::filesystem::path(path) / unowned_mark);
-  // The queue has told about the backlog of a removed destination when it put it here.
+  // The queue has already logged the backlog of a removed destination when it moved it here.
   const bool is_told = folder.contains(outgoing::removed_output_mark) && !is_first_look_;
   if (contents->waiting_items > 0 && !is_told) {
     options_.logger.warn(

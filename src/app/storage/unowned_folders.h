@@ -52,7 +52,7 @@ class UnownedFolders {
 
   const Options options_;
   const SteadyTime started_;
-  // The registry shares it, because it outlives this object.
+  // The counter is shared with the metric registry, which outlives this object.
   const std::shared_ptr<std::atomic<uint64_t>> waiting_items_ =
       std::make_shared<std::atomic<uint64_t>>();
   Event loaded_;

@@ -8,7 +8,7 @@ namespace alloy {
 namespace {
 
 constexpr std::string_view replacement_bytes = "\xEF\xBF\xBD";
-// The replacement is longer than the byte that it replaces by this much.
+// The number of extra bytes that U+FFFD takes compared to the invalid byte.
 constexpr size_t excess = replacement_bytes.size() - 1;
 
 }  // namespace

@@ -56,7 +56,7 @@ int64_t extend_sign(uint64_t value, size_t width) {
 }  // namespace
 
 struct MessagePackReader::Head : Form {
-  uint64_t value = 0;  // The number or size.
+  uint64_t value = 0;  // The value of a number, or the size of a text or container.
 };
 
 std::string_view MessagePackReader::take(uint64_t size) {

@@ -36,7 +36,7 @@ class MessagePackReader {
   struct WrittenInteger {
     uint64_t bits = 0;
     bool is_signed = false;
-    uint8_t bytes = 0;  // The number of bytes behind the first one.
+    uint8_t bytes = 0;  // The number of bytes after the type byte.
 
     bool fits_int64() const { return is_signed || bits <= INT64_MAX; }
   };

@@ -11,7 +11,7 @@ namespace {
 constexpr std::string_view key_mark = "PRIVATE KEY-----";
 
 bool ends_first_line(std::string_view before_mark) {
-  constexpr size_t near_bytes = 16;  // A word such as "ENCRYPTED" may stand between.
+  constexpr size_t near_bytes = 16;  // "BEGIN " may be followed by a word such as "ENCRYPTED".
   return before_mark.substr(before_mark.size() - std::min(before_mark.size(), near_bytes))
       .contains("BEGIN ");
 }
@@ -24,8 +24,8 @@ size_t find_last_line(std::string_view text, size_t at) {
   return last_line == text.npos ? 0 : at + last_line;
 }
 
-// Overwrites Base64 with its line ends, which may be escaped, and returns where that ends. Before a
-// last line, headers and quotation marks may stand between.
+// Overwrites the key's Base64 and its possibly escaped line ends, and returns where that ends. If
+// the key has an END line, headers and quotation marks before it don't stop this.
 size_t overwrite_base64(std::string& text, size_t at) {
   for (const size_t last_line = find_last_line(text, at); at < text.size(); ++at) {
     const char c = text[at];

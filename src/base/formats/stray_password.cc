@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::string_view between_settings = " ;,&";
 
-// Tells "db:1433" from "ann:secret", the beginning of a login whose password has a separator.
+// Tells a host ("db:1433") from the start of a login ("ann:secret") cut off at a separator.
 bool begins_with_host(std::string_view url) {
   if (const size_t scheme = url.find("://"); scheme != url.npos) url.remove_prefix(scheme + 3);
   std::string_view host = url.substr(0, url.find_first_of(between_settings));

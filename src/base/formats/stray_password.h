@@ -15,9 +15,9 @@ size_t find_password_setting(std::string_view text, std::string_view separators)
 // Replaces all that follows such a setting. No real host, user or database has one in its name.
 std::string without_stray_password(std::string_view name);
 
-// Replaces what follows an "@" in such a setting, which a parser of URLs would take for the host.
-// It also escapes a password that has an "@" and then a "/", if a port or a path follows the host.
-// Without either, the URL reads as well as one whose database has an "@" in its name.
+// Replaces what follows an "@" in a password setting, which a URL parser would take for the host.
+// It also escapes a password with an "@" and then a "/", if a port or a path follows the host.
+// Without those, the URL could also mean a database with an "@" in its name.
 std::string without_stray_host(std::string_view url);
 
 }  // namespace alloy

@@ -1,4 +1,4 @@
-// google.protobuf.Timestamp and Duration, which have the same fields.
+// Handles google.protobuf.Timestamp and Duration, which have the same fields.
 #pragma once
 
 #include "base/protobuf.h"

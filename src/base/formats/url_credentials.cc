@@ -153,7 +153,7 @@ bool names_credentials(std::string_view parameter) {
 }
 
 bool carries_credentials(std::string_view header) {
-  // Parts of names, without the hyphens. Honeycomb calls its API key a team.
+  // These parts of header names, without hyphens, mark credentials. Honeycomb's key is a "team".
   constexpr std::array<std::string_view, 8> signs = {"authorization", "cookie",     "credential",
                                                      "honeycombteam", "passphrase", "passw",
                                                      "secret",        "token"};

@@ -8,7 +8,7 @@ namespace alloy {
 
 // Tells whether the name of a query parameter speaks of credentials, such as "api_key".
 bool names_credentials(std::string_view parameter);
-// Tells the same of a header, such as "Authorization" or "X-Api-Key".
+// Tells whether a header carries credentials, such as "Authorization" or "X-Api-Key".
 bool carries_credentials(std::string_view header);
 
 // Returns the text with "xxxxx" for the password of each URL in it, for a user without a password,

@@ -111,7 +111,7 @@ class CrashNote::Step {
   static inline thread_local std::atomic<Step*> current = nullptr;
 
   const Notes& notes() const { return *blamed_; }
-  // Work that goes on running away is noted again at the next tick.
+  // Work that is still runaway is recorded again at the next timer tick.
   void blame_on(const Notes& notes, std::move_only_function<void()>& work) {
     const Notes* const outer = blamed_.exchange(&notes);
     take_back();

@@ -50,15 +50,15 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   std::atomic<uint64_t> weight_ = 1;
 };
 
-// The notes of the work that has brought a piece of data. Inside DeferredWork::run(), they keep a
-// crash from counting against the other data that the component holds.
+// The CrashNotes of the work that brought a piece of data. Inside DeferredWork::run(), they keep a
+// crash from being blamed on the component's other data.
 class Suspects {
  public:
   static Suspects of_this_thread();
   void add(const Suspects& others) {
     if (!others.notes_.empty()) add_notes(others);
   }
-  // A crash in the work only counts against these. The work may change this object.
+  // Runs the work, and blames a crash only on these suspects. The work may change this object.
   template <class Work>
   void blame_for(Work work) const {
     watch(std::ref(work));

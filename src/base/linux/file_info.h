@@ -38,7 +38,7 @@ int64_t file_time_now();
 // Tells whether a process has the file open for writing. Returns nothing if this can't be
 // determined, for example because the file belongs to another user.
 std::optional<bool> has_writer(int descriptor);
-// The same for a path. It is false unless that is known, and for anything but a regular file.
+// Tells whether the path is a regular file that is known to be open for writing.
 bool is_being_written(const std::string& path);
 // Tells whether other machines may write to the file without the local kernel noticing.
 bool is_remote(int descriptor);

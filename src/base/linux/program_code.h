@@ -3,8 +3,8 @@
 
 namespace alloy {
 
-// Lets go of the code and constants of the program and its libraries that are in memory. Most of it
-// ran only once, at the start; what still runs comes back from the system's file cache at once.
+// Drops the pages of code and constants of the program and its libraries from memory. Most ran only
+// at the start; pages that are still needed come back from the system's file cache at once.
 void release_program_code();
 
 }  // namespace alloy

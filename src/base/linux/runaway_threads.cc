@@ -15,7 +15,7 @@
 namespace alloy {
 namespace {
 
-// Work without end also waits now and then, for the allocator or a page of memory.
+// Even a runaway thread blocks now and then, for the allocator or a page of memory.
 constexpr Duration time_between_waits_max = 200ms;
 
 std::optional<int64_t> waits_in(std::string_view status) {
@@ -28,7 +28,7 @@ std::optional<int64_t> waits_in(std::string_view status) {
 }
 
 // proc(5): utime and stime are the twelfth and thirteenth field after the name, which may contain
-// anything. A search for files takes mostly the second.
+// anything. Both are added, since a search for files mostly takes system time.
 int64_t ticks_in(std::string_view stat) {
   const std::vector<std::string_view> fields = split(stat.substr(stat.rfind(')') + 1), ' ');
   int64_t all = 0;

@@ -21,7 +21,7 @@ class Signals {
 
   struct Actions {
     std::function<void()> on_hangup;
-    // It is called for the first SIGINT or SIGTERM. The second one ends the process at once.
+    // This is called for the first SIGINT or SIGTERM. A second signal ends the process at once.
     std::function<void()> on_stop;
   };
   // Passes signals on until finish() is called.
@@ -30,8 +30,8 @@ class Signals {
   void finish();
 
  private:
-  int signals_ = -1;   // A signalfd.
-  int finished_ = -1;  // An eventfd.
+  int signals_ = -1;   // The signalfd that receives the signals.
+  int finished_ = -1;  // The eventfd that finish() writes to.
 };
 
 }  // namespace alloy

@@ -18,7 +18,7 @@ bool has_dropped_packets(int socket) {
          counts[SK_MEMINFO_DROPS] > 0;
 }
 
-// This is false for a socket that is no connection.
+// Tells whether the socket has no unsent bytes. Returns false if it is not a connection.
 bool has_sent_everything(int socket) {
   int unsent_bytes = 0;
   return ::ioctl(socket, SIOCOUTQNSD, &unsent_bytes) == 0 && unsent_bytes == 0;

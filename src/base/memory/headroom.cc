@@ -16,7 +16,7 @@ struct InTurn {
   std::multiset<uint64_t> sizes GUARDED_BY(mutex){0};
 };
 
-// Components may still end while the program exits, so it is never destroyed.
+// The state is never destroyed, because components may still end while the program exits.
 InTurn& in_turn() {
   static auto* const state = new InTurn();
   return *state;

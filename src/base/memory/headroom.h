@@ -1,5 +1,5 @@
-// The memory that a component needs from time to time beside its state, as for saving that. New
-// targets would fill it in between, and keep it. Requests may use it, since they end.
+// Reserves memory that a component needs only now and then, such as for saving its state. New
+// targets may not use it, since they would keep it. Requests may, since they end.
 #pragma once
 
 #include <cstdint>

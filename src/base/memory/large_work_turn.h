@@ -1,5 +1,5 @@
-// Keeps senders from working on very large requests at the same moment. One that can't be cut, such
-// as a single log record, takes several times its size in each exporter that gets it.
+// Keeps senders from working on very large requests at the same time. A request that can't be
+// split, such as a single log record, takes several times its size in each exporter.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 
 namespace alloy {
 
-// Unlike a MemoryTurn, it blocks no thread and may live across a co_await.
+// Unlike a MemoryTurn, this turn blocks no thread and may live across a co_await.
 class LargeWorkTurn {
  public:
   // A turn expires, so that nobody waits long for the backend of another sender.
@@ -28,7 +28,7 @@ class LargeWorkTurn {
     return memory != nullptr && memory->limit() > 0 &&
            request_bytes > std::max(memory->limit() / 32, request_bytes_min);
   }
-  // Returns false while another one has the turn.
+  // Tries to take the turn. Returns false while another sender has it.
   [[nodiscard]] bool try_take() {
     const SteadyTime now = real_clock().steady();
     SteadyTime until = taken_until_;

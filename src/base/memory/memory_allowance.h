@@ -26,7 +26,7 @@ class MemoryAllowance {
       allowance_ = &allowance;
       const uint64_t before = std::exchange(bytes_, bytes);
       if (bytes == before) return true;
-      // The difference wraps around when the share shrinks, and the sum is right again.
+      // The unsigned difference wraps around if the share shrinks, so the sum stays correct.
       const uint64_t all = allowance.used_bytes_ += bytes - before;
       if (bytes < before || all <= allowance.bytes_max_) return true;
       release();

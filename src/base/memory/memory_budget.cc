@@ -56,7 +56,7 @@ uint64_t MemoryBudget::room() {
 }
 
 bool MemoryBudget::reserve(uint64_t bytes) {
-  // Work that asks for this much at a time can fill tens of megabytes between two measurements.
+  // Reservations this large force a new measurement, as they quickly add up to tens of megabytes.
   constexpr uint64_t large_bytes = 1 << 20;
   if (limit_ != 0 && bytes >= large_bytes) measure();
   const uint64_t left = room();

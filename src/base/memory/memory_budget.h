@@ -47,7 +47,7 @@ class MemoryBudget {
   // Reserves memory for a request before it allocates. Fails unless all reservations fit.
   bool reserve(uint64_t bytes);
   void release(uint64_t bytes) { reserved_bytes_ -= bytes; }
-  // Tells whether more series would take the memory that some Headroom stands for.
+  // Tells whether more series would use memory that is reserved as Headroom.
   bool is_headroom_short() {
     const bool is_short = room() < Headroom::total_bytes();
     if (is_short) has_refused_ = true;

@@ -11,8 +11,8 @@ Error MemoryCeiling::refusal(uint64_t bytes_max) {
                ErrorKind::invalid);
 }
 
-// Destructors and libraries make small allocations in places that no exception may leave. So these
-// have a reserve, and nearly all work fails where a text, a list or an arena grows.
+// Small allocations get a reserve, since destructors and libraries make them where nothing may
+// throw. So the work nearly always fails where a string, a list or an arena grows.
 void MemoryCeiling::refuse(size_t bytes) {
   constexpr size_t small_bytes_max = 32 << 10;
   constexpr int64_t reserve_bytes = 16 << 20;

@@ -19,14 +19,14 @@ constexpr int64_t step_bytes = 1 << 20;
 constexpr uint64_t later_growth = 32;
 // A program without work takes less than this, also after it has been busy.
 constexpr int64_t idle_bytes_max = 32 << 20;
-// The work that leaves may need a lock that a waiting one holds.
+// The wait is limited, since a request that gives up may need a lock that a waiting one holds.
 constexpr std::chrono::milliseconds leaving_timeout{250};
 
 struct Claims {
   std::atomic<uint64_t> promised_bytes = 0;
   std::atomic<int64_t> held_bytes = 0;
   std::atomic<uint64_t> reusable_bytes = 0;
-  // No claim has begun with less resident memory, so the program takes about this much at rest.
+  // The least resident memory at the start of any claim, which estimates the program's idle size.
   std::atomic<int64_t> rested_bytes = INT64_MAX / 2;
   Mutex mutex;
   ConditionVariable left;
@@ -84,7 +84,7 @@ void MemoryClaim::forbid_interruption() {
 void MemoryClaim::hand_over() {
   if (current_ == nullptr) return;
   current_->is_interruptible_ = false;
-  // A parser whose budget has ended may have made only a part.
+  // After a refusal, the parser's result may be incomplete and must not be passed on.
   if (current_->verdict_ != Verdict::granted) throw Interrupted();
   if (!std::exchange(current_->is_finished_, true))
     current_->request_bytes_ += static_cast<uint64_t>(std::max<int64_t>(current_->held_, 0));
@@ -116,7 +116,7 @@ bool MemoryClaim::is_refused() {
 
 bool MemoryClaim::ask_for(size_t bytes) {
   if (is_finished_) return true;
-  const Scope unclaimed(nullptr);  // Measuring allocates.
+  const Scope unclaimed(nullptr);  // Measuring allocates, which the claim must not count.
   granted_ = held_ + static_cast<int64_t>(bytes) + step_bytes;
   publish(held_);
   if (!resident_before_) {
@@ -142,8 +142,8 @@ bool MemoryClaim::ask_for(size_t bytes) {
   return false;
 }
 
-// Senders drop what is refused for good. So that needs proof: the work has had the memory of an
-// idle or rested program to itself, and that was most of the limit.
+// Senders drop permanently refused requests, so such a refusal needs proof: the request alone has
+// had all memory that an idle program leaves free, and that was most of the limit.
 bool MemoryClaim::can_never_fit(size_t bytes) {
   const auto limit = static_cast<int64_t>(process_.limit_bytes);
   const int64_t before = resident_before_.value_or(limit);
@@ -155,7 +155,7 @@ bool MemoryClaim::can_never_fit(size_t bytes) {
 
 bool MemoryClaim::has_idle_program_to_itself() {
   MemoryClaim* const claim = current_;
-  const Scope unclaimed(nullptr);  // Measuring allocates.
+  const Scope unclaimed(nullptr);  // Measuring allocates, which the claim must not count.
   return claim != nullptr && claim->is_alone_beside(claim->resident_without_work());
 }
 
@@ -176,7 +176,7 @@ void MemoryClaim::publish(int64_t bytes) {
 
 bool MemoryClaim::fits(size_t bytes) {
   std::atomic<uint64_t>& promised = all_claims().promised_bytes;
-  // The difference wraps around when the promise shrinks, and the sum is right again.
+  // The unsigned difference wraps around if the amount shrinks, so the sum stays correct.
   const uint64_t all = promised += bytes - std::exchange(promised_, bytes);
   if (process_.resident_bytes() + all <= process_.limit_bytes) return true;
   promised -= std::exchange(promised_, 0);

@@ -29,24 +29,24 @@ class MemoryClaim {
   struct Interrupted : std::bad_alloc {};
   enum class Verdict : unsigned char { granted, no_room_now, no_room_ever };
 
-  // Tests bring their own.
+  // The process's memory limit and usage. Tests supply fake ones.
   struct Process {
     uint64_t limit_bytes = 0;
     std::function<uint64_t()> resident_bytes;
     std::function<void()> trim;  // Returns freed memory to the system.
   };
   static const Process& this_process();
-  // So much of the resident memory is free for new series, and doesn't count for this_process().
+  // Sets how much resident memory is free for new series. this_process() doesn't count it.
   static void set_reusable_bytes(uint64_t bytes);
 
-  // The process outlives the claim. `arrived_bytes` of the request were read before it.
+  // `process` must outlive the claim. `arrived_bytes` of the request were read before the claim.
   explicit MemoryClaim(const Process& process, uint64_t arrived_bytes = 0);
   ~MemoryClaim() { publish(0); }
   MemoryClaim(const MemoryClaim&) = delete;
   MemoryClaim& operator=(const MemoryClaim&) = delete;
 
-  // The thread works under the claim while this lives, so it must not live across a co_await. With
-  // null, the work is under none.
+  // Charges the thread's allocations to the claim, or to none if that is null. A Scope must not
+  // live across a co_await.
   class Scope {
    public:
     explicit Scope(MemoryClaim* claim);
@@ -64,7 +64,7 @@ class MemoryClaim {
 
   // The remaining functions apply to the claim of the thread, and do nothing without one.
 
-  // The permission ends with the scope at the latest.
+  // Lets allocations throw Interrupted, at most until the Scope ends.
   static void allow_interruption();
   static void forbid_interruption();
   // The work is about to pass on what it has made. This throws if the claim has been refused.
@@ -82,11 +82,11 @@ class MemoryClaim {
    private:
     const bool was_interruptible_;
   };
-  // Once this is true, it stays so, and the request is refused.
+  // Tells whether the request is refused. Once true, the result stays true.
   static bool must_give_up() { return current_ != nullptr && current_->is_refused(); }
   // Fails with the kind `full` if the work must give up.
   static Result<> check();
-  // If this is true, the work would get no more memory at another time.
+  // Tells whether the program is otherwise idle, so that a later attempt would get no more memory.
   static bool has_idle_program_to_itself();
 
   // The allocator calls the next three functions, and the last two only if is_set().
@@ -115,19 +115,19 @@ class MemoryClaim {
   static inline constinit thread_local MemoryClaim* current_ = nullptr;
 
   const Process& process_;
-  uint64_t request_bytes_;  // From the first hand-over on, it includes what the work held then.
+  uint64_t request_bytes_;  // The request's size, plus the memory held at the first hand_over().
   std::optional<MemoryTurn> turn_;
   int64_t held_ = 0;       // What the work has allocated, less what it has freed.
   int64_t granted_;        // The work may hold this much before it has to ask again.
-  uint64_t promised_ = 0;  // This much has been granted last, and may not be resident yet.
-  int64_t published_ = 0;  // Other claims know that the work holds this much.
+  uint64_t promised_ = 0;  // The latest grant, which may not be resident yet.
+  int64_t published_ = 0;  // The held bytes as last reported to other claims.
   // The resident memory without this work. It is measured when the work first asks.
   std::optional<int64_t> resident_before_;
   uint32_t questions_ = 0;
   Verdict verdict_ = Verdict::granted;
   bool is_interruptible_ = false;
   bool is_leaving_ = false;   // Other claims wait for the memory of this one.
-  bool is_finished_ = false;  // Nothing is refused any more.
+  bool is_finished_ = false;  // Allocations are no longer refused.
 };
 
 }  // namespace alloy

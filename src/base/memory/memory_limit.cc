@@ -26,7 +26,7 @@ std::optional<uint64_t> parse_number(std::string_view text) {
   return value;
 }
 
-// The usual limit of a file depends on what is found here.
+// The size limit is explicit, since read_file()'s default depends on the memory limit.
 std::string read_or_empty(const std::string& path) {
   return read_file(path, file_bytes_max).value_or("");
 }

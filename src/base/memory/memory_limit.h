@@ -13,7 +13,7 @@
 namespace alloy {
 
 struct MemoryLimit {
-  uint64_t bytes = 0;  // It is 0 if there is no limit.
+  uint64_t bytes = 0;  // The limit, or 0 if there is none.
   std::string source;  // It is "GOMEMLIMIT", "cgroup" or "system", or empty without a limit.
 };
 

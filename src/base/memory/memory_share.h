@@ -1,5 +1,5 @@
-// Fits a fixed limit in bytes to the program's memory limit. A cache or table that may grow beyond
-// that gets all input refused, and often only input would clean it.
+// Scales a fixed byte limit down to the program's memory limit. A cache or table that outgrew the
+// memory would get all input refused, although often only new input cleans it up.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ inline uint64_t bytes_of_share(const MemoryBudget* memory, MemoryShare share) {
   return has_limit ? std::min(share.bytes_max, memory->limit() / share.parts) : share.bytes_max;
 }
 
-// The same for code that no component's services reach, such as a parser.
+// This overload is for code without access to a component's services, such as a parser.
 inline uint64_t bytes_of_share(MemoryShare share) {
   const uint64_t limit = program_memory_limit();
   return limit > 0 ? std::min(share.bytes_max, limit / share.parts) : share.bytes_max;

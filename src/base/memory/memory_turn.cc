@@ -17,10 +17,10 @@ constexpr Duration computing_min = std::chrono::milliseconds(100);
 struct TurnState {
   Mutex mutex;
   ConditionVariable changed;
-  uint64_t bytes GUARDED_BY(mutex) = 0;  // Threads that wait don't count.
+  uint64_t bytes GUARDED_BY(mutex) = 0;  // The sum of the turns that are held.
   uint64_t next_number GUARDED_BY(mutex) = 0;
   uint64_t first_in_line GUARDED_BY(mutex) = 0;
-  std::vector<clockid_t> threads GUARDED_BY(mutex);  // They have a turn or wait for one.
+  std::vector<clockid_t> threads GUARDED_BY(mutex);  // Threads that hold or await a turn.
 
   Duration time_of_threads() const REQUIRES(mutex) {
     Duration sum{};

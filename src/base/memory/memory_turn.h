@@ -16,7 +16,7 @@ class MemoryTurn {
     uint64_t bytes = 0;
     uint64_t room_bytes = 0;  // The turns of all threads may take this much together.
   };
-  // Nothing fits beside this work.
+  // Work with this need runs alone.
   static constexpr Need exclusive = {.bytes = uint64_t{1} << 48, .room_bytes = 0};
 
   // Waits for the threads that have asked earlier. Work that is alone always gets its turn.

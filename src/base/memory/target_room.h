@@ -15,12 +15,12 @@ namespace alloy {
 // This class isn't thread-safe.
 class TargetRoom {
  public:
-  // The targets of one pass have taken their memory after this time.
+  // The time that newly added targets need to allocate their memory.
   static constexpr Duration pass_pause = 1s;
 
   explicit TargetRoom(size_t target_bytes) : target_bytes_(target_bytes) {}
 
-  // Lets others take the places of these targets when they have ended.
+  // Remembers this number of targets, so that new ones can replace those that end.
   void keep_places(size_t present) { most_ = std::max(most_, present); }
   size_t places() const { return most_; }
   // Begins a pass over all wanted targets. The component already has `present` ones.
@@ -44,7 +44,7 @@ class TargetRoom {
   }
   size_t waiting() const { return waiting_; }
   bool has_room(size_t present) const { return free_beside(present) > 0; }
-  // A pass over many targets is only worth its time if it lets a fair part of them in.
+  // A pass over many targets is only worthwhile if it can admit a fair part of them.
   bool is_worth_a_pass(size_t present) const {
     return waiting_ > 0 && free_beside(present) >= std::min(waiting_, 1 + present / 32);
   }
@@ -67,8 +67,8 @@ class TargetRoom {
   }
 
  private:
-  // A few targets are never the cause of a shortage, nor are those that replace others. Beyond
-  // them, a pass takes only half of what is free, since other components see the same memory.
+  // A few targets, and those that replace others, are always admitted. Beyond them, a pass takes
+  // only half of the free memory, since other components see the same memory.
   size_t free_beside(size_t present) const {
     const uint64_t limit = program_memory_limit();
     if (limit == 0) return SIZE_MAX;
@@ -80,7 +80,7 @@ class TargetRoom {
   }
 
   size_t target_bytes_;
-  size_t most_ = 0;  // The largest number of targets that it has had.
+  size_t most_ = 0;  // The largest number of targets that the component has had.
   size_t free_ = 0;
   size_t waiting_ = 0;
   SteadyTime next_pass_{};

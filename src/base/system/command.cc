@@ -24,8 +24,7 @@ namespace {
 constexpr size_t complaint_bytes_max = 2000;
 // A stop request doesn't interrupt poll(), so poll() times out this often to check for one.
 constexpr int poll_milliseconds = 200;
-// The exit of a process doesn't interrupt it either, and mostly follows the end of its pipes at
-// once.
+// A process's exit doesn't interrupt poll(), but usually comes right after its pipes close.
 constexpr int exit_milliseconds = 2;
 
 // The reading end of a pipe, and what has come through it.
@@ -106,7 +105,7 @@ Result<pid_t> start(const Command& command, const Pipe& output, const Pipe& erro
   return pid;
 }
 
-// Leaves the exit status for waitpid(), so the number of the process stays taken.
+// The child isn't reaped here, so its process id stays reserved until waitpid().
 bool has_exited(pid_t pid) {
   siginfo_t info{};
   return ::waitid(P_PID, pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;

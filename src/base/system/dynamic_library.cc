@@ -41,7 +41,7 @@ std::string package_of(std::string_view file) {
   return has_rpm ? "libgit2" : fmt::format("libgit2-{}", file.substr(git.size()));
 }
 
-// Without a name, it returns any function of the file.
+// Finds a statically linked function of the library, or any of them if no name is given.
 const LinkedFunction* find_linked(std::string_view file, std::optional<std::string_view> name) {
   for (const LinkedFunction* each = linked_functions; each != nullptr && each->file != nullptr;
        ++each) {

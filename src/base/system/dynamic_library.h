@@ -25,8 +25,8 @@ class DynamicLibrary {
 
   // Returns a function's address, or null if the library is too old. load() must have succeeded.
   void* symbol(const char* name) const;
-  // Turns into the function pointer that it initialises, so that a table of functions names each
-  // of them in one line: decltype(&PQclear) clear = file["PQclear"];
+  // Converts to any function pointer type, so that a table of functions needs one line for each:
+  // decltype(&PQclear) clear = file["PQclear"];
   struct Symbol {
     void* address;
     template <class Function>

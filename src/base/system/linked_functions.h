@@ -4,7 +4,7 @@
 namespace alloy {
 
 struct LinkedFunction {
-  const char* file = nullptr;  // The shared library that it stands in for.
+  const char* file = nullptr;  // The shared library that normally has the function.
   const char* name = nullptr;
   void (*address)() = nullptr;
 };

@@ -17,7 +17,7 @@ inline std::error_code why_no_folder(std::filesystem::path folder) {
   std::error_code error;
   if (std::filesystem::is_directory(folder, error)) return {};
   folder = std::filesystem::absolute(folder, error);
-  // A link that leads nowhere is in the way.
+  // A dangling link counts as existing, since it blocks creating the folder.
   while (!exists(std::filesystem::symlink_status(folder, error)) && folder.has_relative_path())
     folder = folder.parent_path();
   return why_not_writable(folder / ".");

@@ -37,7 +37,7 @@ Result<> write_file(const std::string& path, std::string_view content) {
 
 Result<> make_missing_folders(const std::string& path) {
   std::filesystem::path folder(path);
-  if (!folder.has_filename()) folder = folder.parent_path();  // "a/" is "a".
+  if (!folder.has_filename()) folder = folder.parent_path();  // Drop a trailing slash.
   TRY(make_folders(folder));
   if (std::error_code failed; std::filesystem::is_directory(folder, failed)) return {};
   errno = ENOTDIR;

@@ -21,7 +21,7 @@ bool is_regular_file(int descriptor) {
   return ::fstat(descriptor, &status) == 0 && S_ISREG(status.st_mode);
 }
 
-// The notice has the format of the line that follows it.
+// Formats the notice about skipped lines as JSON or logfmt, like the line that follows it.
 std::string notice_of(uint64_t skipped, std::string_view line) {
   constexpr std::string_view message = "lines were left out while nobody read them";
   return line.starts_with('{')
@@ -90,7 +90,7 @@ Result<> StreamOutput::write_or_skip(std::string_view line) {
 Result<> StreamOutput::write_whole(std::string_view text) {
   if (!stream_->unfinished.empty()) {
     TRY(write_pieces(stream_->unfinished, stream_->unfinished_done));
-    // A sender that was refused repeats its text.
+    // A caller whose write failed halfway repeats the text, which must not be written twice.
     if (std::exchange(stream_->unfinished, {}) == text) return {};
   }
   size_t done = 0;

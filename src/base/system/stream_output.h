@@ -27,11 +27,11 @@ class StreamOutput {
   // Fails with ErrorKind::full once the reader has taken nothing for `timeout`, and from then on
   // at once until it reads again. A text that has been begun is finished before the next one.
   Result<> write(std::string_view text);
-  // Leaves the line out in that case, and later says how many are missing.
+  // Skips the line if the reader has stalled, and later reports how many were skipped.
   Result<> write_or_skip(std::string_view line);
 
  private:
-  // All writers of one pipe share this, also one after another, so that their texts never mix.
+  // All writers of one pipe, even successive ones, share this state so that their texts never mix.
   struct Stream {
     Mutex mutex;
     bool is_stalled GUARDED_BY(mutex) = false;

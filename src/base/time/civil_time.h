@@ -16,8 +16,8 @@ inline constexpr std::array<std::string_view, 7> weekday_names = {
 
 struct CivilDate {
   int64_t year = 1970;
-  int month = 1;  // 1-12
-  int day = 1;    // 1-31
+  int month = 1;  // The month runs from 1 to 12.
+  int day = 1;    // The day runs from 1 to 31.
 };
 
 constexpr bool is_leap_year(int64_t year) {

@@ -40,7 +40,7 @@ struct ParsedTime {
 struct TimeTextError {
   std::string_view text_rest;
   std::string_view layout_part;
-  // It reads like ": day out of range", or is empty for a plain mismatch.
+  // The reason, such as ": day out of range", or empty for a plain mismatch.
   std::string_view problem;
 
   // Returns a message such as: parsing time "x" as "2006": cannot parse "x" as "2006"
@@ -85,23 +85,23 @@ class TimeLayout {
     upper_pm,
     lower_pm,
     zone_name,
-    zone_z,                // Z0700
-    zone_z_seconds,        // Z070000
-    zone_z_short,          // Z07
-    zone_z_colon,          // Z07:00
-    zone_z_colon_seconds,  // Z07:00:00
-    zone_number,           // -0700
-    zone_number_seconds,   // -070000
-    zone_number_short,     // -07
-    zone_number_colon,     // -07:00
+    zone_z,                // Go's layout "Z0700"
+    zone_z_seconds,        // Go's layout "Z070000"
+    zone_z_short,          // Go's layout "Z07"
+    zone_z_colon,          // Go's layout "Z07:00"
+    zone_z_colon_seconds,  // Go's layout "Z07:00:00"
+    zone_number,           // Go's layout "-0700"
+    zone_number_seconds,   // Go's layout "-070000"
+    zone_number_short,     // Go's layout "-07"
+    zone_number_colon,     // Go's layout "-07:00"
     zone_number_colon_seconds,
-    fraction_zeros,  // .000
-    fraction_nines,  // .999
+    fraction_zeros,  // Go's layout ".000": a fraction with trailing zeros.
+    fraction_nines,  // Go's layout ".999": a fraction without trailing zeros.
   };
 
  private:
   struct Part {
-    uint32_t prefix_start, prefix_size;  // They locate the literal text before the element.
+    uint32_t prefix_start, prefix_size;  // The position of the literal text before the element.
     uint32_t element_size;
     Element element;
     uint8_t digits;  // The number of digits, if the element is a fraction.

@@ -125,7 +125,7 @@ struct TimeLayout::Fields {
   bool is_pm = false;
   bool is_am = false;
   bool is_utc = false;
-  int32_t offset = -1;  // It is -1 if the text has no offset.
+  int32_t offset = -1;  // The zone offset, or -1 if the text has none.
   std::string_view zone_name;
 };
 

@@ -60,7 +60,7 @@ bool parse_number(std::string_view& text, int& into) {
   return digits > 0;
 }
 
-// [+-]hh[:mm[:ss]]
+// Parses a time of the form [+-]hh[:mm[:ss]] into seconds.
 bool parse_clock(std::string_view& text, int64_t& into) {
   const bool is_negative = text.starts_with('-');
   if (is_negative || text.starts_with('+')) text.remove_prefix(1);

@@ -19,7 +19,7 @@ class TimeZone {
  public:
   // The offset that applies from `start` to `end` (Unix seconds; `end` is excluded).
   struct Period {
-    std::string_view abbreviation;  // "CEST"
+    std::string_view abbreviation;  // For example "CEST".
     int32_t offset = 0;             // Seconds east of UTC.
     int64_t start = INT64_MIN;
     int64_t end = INT64_MAX;

@@ -17,13 +17,13 @@ class BroadcastQueue {
 
   // A message replaces the one with the same key.
   void add(std::string key, std::string message, Finished finished = {});
-  // The messages for one packet of at most `bytes_max`, each counted with `overhead` bytes on top:
-  // the least transmitted first, of these the longest, of these the newest. What has been
-  // transmitted `limit` times is done.
+  // Selects messages for one packet of at most `bytes_max`, counting `overhead` extra bytes each.
+  // It prefers the least transmitted, then the longest, then the newest. A message is finished
+  // after `limit` transmissions.
   void take(size_t bytes_max, size_t overhead, int limit, std::vector<std::string>& out);
   bool empty() const { return entries_.empty(); }
   size_t size() const { return entries_.size(); }
-  // The messages that were added after `count` others and are still waiting, in that order.
+  // Returns the waiting messages, in order, that were added after the first `count` messages.
   std::vector<std::string> added_after(uint64_t count) const;
   // Returns how many messages have ever been added.
   uint64_t count() const { return next_id_; }

@@ -8,14 +8,14 @@ namespace alloy::cluster {
 
 namespace {
 
-// A whole request, from the connection to the answer.
+// The time limit for a whole request, from connecting to the answer.
 constexpr Duration packet_timeout = 5s;
 // Packets waiting for one node; more push out the oldest.
 constexpr size_t queue_max = 1000;
-// The limit for all nodes together.
+// The limit on queued bytes for all nodes together.
 constexpr size_t queued_bytes_max = 16 << 20;
-// A connection that nothing was said on for that long is closed: in a large cluster each node has
-// something to say to few others at a time.
+// A connection that is idle this long is closed, since in a large cluster each node only talks to a
+// few others at a time.
 constexpr Duration unused_max = 60s;
 constexpr Duration sweep_interval = 5s;
 // The maximum number of nodes with an open connection. Messages can contain any address, so there

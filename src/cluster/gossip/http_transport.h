@@ -29,13 +29,13 @@ namespace alloy::cluster {
 inline constexpr std::string_view transport_path = "/api/v1/ckit/transport/";
 inline constexpr std::string_view transport_content_type = "application/x.ckit";
 
-// Read at any time, from any thread.
+// Any thread may read these counters at any time.
 struct TransportStats {
   std::atomic<uint64_t> rx_packets = 0;
   std::atomic<uint64_t> rx_bytes = 0;
   std::atomic<uint64_t> tx_packets = 0;
   std::atomic<uint64_t> tx_bytes = 0;
-  std::atomic<uint64_t> tx_packets_failed = 0;  // Not delivered, or dropped from a full queue.
+  std::atomic<uint64_t> tx_packets_failed = 0;  // Packets undelivered or dropped from a full queue.
   std::atomic<int64_t> tx_queue_length = 0;
   std::atomic<int64_t> streams = 0;
   std::atomic<uint64_t> stream_rx_packets = 0;
@@ -54,13 +54,13 @@ class HttpTransport final : public Transport {
   struct Inbound {
     std::function<Result<>(std::string_view packet)> on_packet;
     std::function<Result<std::string>(std::string_view request)> on_exchange;
-    // Something that a node of our kind says outside of the protocol; a refusal is counted there.
+    // Handles a message outside Grafana Alloy's protocol. The callback counts refusals itself.
     std::function<Result<>(OwnKind kind, std::string_view body)> on_own_kind = {};
     std::function<void(const Address&)> on_connection_lost = {};
     std::function<void(const Address&)> on_refused = {};
   };
 
-  // With `tls` all connections to others use it; what comes in is the server's business.
+  // With `tls`, all outgoing connections use TLS. The HTTP server handles incoming ones.
   HttpTransport(AnyExecutor strand, Logger logger,
                 std::shared_ptr<const net::TlsPeerContext> tls = nullptr,
                 std::shared_ptr<Rejections> rejections = std::make_shared<Rejections>());
@@ -68,13 +68,13 @@ class HttpTransport final : public Transport {
 
   void set_inbound(Inbound inbound) { inbound_ = std::move(inbound); }
 
-  // On the strand.
+  // These functions must be called on the strand.
   void send_packet(const Address& to, std::string packet) override;
   void exchange(const Address& to, std::string request,
                 std::function<void(Result<std::string>)> done) override;
-  // Says something outside of the protocol. False: the other side doesn't know such things.
+  // Sends a message outside Grafana Alloy's protocol. Returns false if the peer doesn't support it.
   Task<Result<bool>> say(Address to, OwnKind kind, std::string body, Duration timeout);
-  // On the strand: refuses everything from now on, breaks off what is in progress and waits for it.
+  // Refuses new work, cancels the work in progress and waits for it. Call it on the strand.
   Task<> close();
 
   // Answers a request below transport_path. From any strand.
@@ -95,7 +95,7 @@ class HttpTransport final : public Transport {
     bool is_idle() const { return !is_waiting() && !(peer && peer->is_open()); }
   };
 
-  // Null when there are too many already: addresses come from what others say.
+  // Returns null if there are too many destinations, whose addresses come from untrusted messages.
   Destination* destination(const Address& to);
   void forget_if_idle(const Address& to);
   void close_unused(SteadyTime now);

@@ -11,7 +11,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// Between two pieces of a request, and for all of it: senders give up sooner.
+// The timeouts between two reads of a request and for all of it. Senders give up sooner.
 constexpr Duration message_read_timeout = 5s;
 constexpr Duration request_max = 10s;
 constexpr size_t own_kind_bytes_max = 4 << 10;
@@ -131,7 +131,7 @@ Task<Result<std::string>> HttpTransport::accept_exchange(std::string request) {
   co_return inbound_.on_exchange(request);
 }
 
-// All of what the other side says, which is one exchange.
+// Reads the peer's whole side of one exchange.
 Task<Result<std::string>> HttpTransport::read_stream(std::shared_ptr<net::BodyReader> body) {
   InboundBudget::Share share(streams_budget_);
   if (!share.has_place()) co_return too_much();
@@ -170,7 +170,7 @@ Task<Result<>> HttpTransport::serve_stream(std::shared_ptr<net::BodyReader> body
         co_await asio::co_spawn(strand_, accept_exchange(*std::move(request)), asio::use_awaitable);
   --stats_->streams;
   if (!answer) {
-    // A stranger gets no answer: the stream just ends.
+    // An invalid request gets no answer: the stream just ends.
     if (rejections_->is_worth_a_line(reason_of(answer.error()), real_clock().steady()))
       logger_.error("discarding stream with " + answer.error().message());
     co_return Result<>{};

@@ -12,7 +12,7 @@ class InboundBudget {
   InboundBudget(size_t requests_max, size_t bytes_max)
       : requests_max_(requests_max), bytes_max_(bytes_max) {}
 
-  // One request's share, given back at its end. Of any thread, each share of one at a time.
+  // One request's part of the budget, returned at its end. Only one thread may use it at a time.
   class Share {
    public:
     explicit Share(InboundBudget& budget)
@@ -24,10 +24,10 @@ class InboundBudget {
       --budget_.requests_;
     }
 
-    // False: too many requests at a time.
+    // Returns false if too many requests are in progress.
     bool has_place() const { return has_place_; }
-    // Says how much is held now; false if that is too much together with everybody else's. What is
-    // small is always taken, so that large requests don't keep out everything else.
+    // Sets the bytes that this request holds, and returns false if the total is over the limit.
+    // Small requests always pass, so that large ones don't keep everything else out.
     bool hold(size_t bytes) {
       bytes = bytes > small_bytes ? bytes : 0;
       const size_t total = budget_.bytes_ += bytes - bytes_;

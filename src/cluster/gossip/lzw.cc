@@ -131,7 +131,7 @@ Result<std::string> lzw_decompress(std::string_view input, size_t output_max) {
       previous = none;
       continue;
     }
-    // The code of the entry that this very code completes: the previous text and its first byte.
+    // The code may name the entry being defined, which is the previous text plus its first byte.
     const bool is_own_entry = code > end_code && code == next;
     if (code > end_code && code > next)
       return fail(fmt::format("lzw: invalid code {}", code), ErrorKind::invalid);

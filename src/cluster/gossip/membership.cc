@@ -125,7 +125,7 @@ bool Membership::is_plausible_accuser(const std::string& from) {
 
 void Membership::refute(uint32_t accused_incarnation) {
   const uint32_t latest = std::max(incarnation_, accused_incarnation);
-  // The last number can't be topped; wrapping around would make everything we say old.
+  // The incarnation stops at its maximum, since wrapping around would make our messages look old.
   incarnation_ = latest == std::numeric_limits<uint32_t>::max() ? latest : latest + 1;
   change_health(+1);
   if (Member* self = find_mutable(options_.name)) self->incarnation = incarnation_;
@@ -244,7 +244,7 @@ PushPull Membership::local_state(bool join, std::string user_state) const {
 Result<> Membership::check_versions(const PushPull& remote) const {
   struct Range {
     std::string_view what;
-    size_t index;  // The index of minimum, maximum and current in the versions.
+    size_t index;  // The offset of the triple (minimum, maximum, current) in the versions.
     unsigned min = 0;
     unsigned max = 255;
   };
@@ -280,7 +280,7 @@ Result<> Membership::merge(const PushPull& remote, SteadyTime now) {
       case Liveness::left:
         on_dead({node.incarnation, node.name, node.name}, now);
         break;
-      // Dead only by hearsay: the accused gets the chance to defend itself.
+      // A node that others report as dead is only suspected, so that it can object.
       case Liveness::dead:
       case Liveness::suspect:
         on_suspect({node.incarnation, node.name, options_.name}, now);
@@ -295,7 +295,7 @@ void Membership::leave(SteadyTime now, std::function<void()> told) {
   const bool alone = alive_count() <= 1;
   on_dead({incarnation_, options_.name, options_.name}, now);
   if (alone) return told();
-  // The same message again, but now a caller waits for it.
+  // Queue the same message again, with a callback for when it has been sent.
   membership_queue_.add(options_.name, encode(Dead{incarnation_, options_.name, options_.name}),
                         std::move(told));
 }

@@ -40,7 +40,7 @@ class MembershipHost {
   virtual void on_leave(std::string_view name) = 0;
   virtual void on_update(std::string_view name, const Address& address) = 0;
   virtual void on_conflict(std::string_view name) = 0;
-  // Somebody took this node for dead, or was about to. It has just objected.
+  // Called after this node has refuted a claim that it is suspect or dead.
   virtual void on_refuted() = 0;
 };
 
@@ -56,7 +56,7 @@ struct MembershipOptions {
 struct Member {
   std::string name;
   Address address;
-  std::optional<std::string> meta;  // Unset and empty are told apart on the wire.
+  std::optional<std::string> meta;  // The wire format distinguishes unset from empty.
   std::string versions;
   uint32_t incarnation = 0;
   Liveness state = Liveness::dead;
@@ -74,7 +74,7 @@ class Membership {
   void start(SteadyTime now);
   // Takes a packet as it came; a malformed one is dropped with a reason.
   Result<> handle_packet(std::string_view packet, SteadyTime now);
-  // A connection to the node there broke; it may have ended.
+  // Reports a broken connection to this address; the node there may have ended.
   void on_connection_lost(const Address& address);
   // Reports that the address refuses connections. If this continues, and no other node can connect
   // either, the node there is dead. This is much faster than waiting for responses, which may only
@@ -83,20 +83,20 @@ class Membership {
   // Does everything that is due, and tells when to come again.
   SteadyTime tick(SteadyTime now);
 
-  // Our side of a push/pull exchange.
+  // Returns this node's state for a push/pull exchange.
   PushPull local_state(bool join, std::string user_state) const;
-  // Takes the other side. Refuses all of it if any node's versions are incompatible.
+  // Merges the peer's state. Refuses all of it if any node's versions are incompatible.
   Result<> merge(const PushPull& remote, SteadyTime now);
 
   // Announces that this node leaves. `told` is called once enough packets have carried the message,
   // or at once if there are no other nodes.
   void leave(SteadyTime now, std::function<void()> told);
 
-  // Queues a message of the layer above. One with the same key replaces it.
+  // Queues a user message for gossip. It replaces a queued message with the same key.
   void broadcast(std::string key, std::string user_message, std::function<void()> finished = {});
   // Sends a message of the layer above to everybody at once, whatever gossip does.
   void tell_everybody(std::string user_message);
-  // Sets the number of nodes that the layer above uses to limit its transmissions.
+  // Sets the node count from which the transmission limit for user messages is computed.
   void set_user_node_count(size_t nodes) { user_node_count_ = nodes; }
 
   const std::vector<std::unique_ptr<Member>>& members() const { return members_; }
@@ -108,7 +108,7 @@ class Membership {
   uint32_t own_incarnation() const { return incarnation_; }
   const BroadcastQueue& membership_broadcasts() const { return membership_queue_; }
 
-  // The rules, one for each message; public for the recorded scenarios.
+  // Each handler applies one kind of message. They are public so that tests can replay recordings.
   void on_alive(const Alive& alive, SteadyTime now);
   void on_suspect(const Suspect& suspect, SteadyTime now);
   void on_dead(const Dead& dead, SteadyTime now);
@@ -124,7 +124,7 @@ class Membership {
     SuspicionTimes times;
     SteadyTime start;
     uint32_t incarnation;
-    std::set<std::string, std::less<>> accusers;  // The first one does not count.
+    std::set<std::string, std::less<>> accusers;  // The first accuser is no confirmation.
     int confirmations() const { return static_cast<int>(accusers.size()) - 1; }
     SteadyTime deadline() const { return start + times.after(confirmations()); }
   };
@@ -164,7 +164,7 @@ class Membership {
   void refute(uint32_t accused_incarnation);
   void change_health(int by);
   Alive own_alive() const;
-  // Tells whether an honest node could send this about the node, and counts it otherwise.
+  // Tells whether an honest node could send this incarnation, and counts a rejection if not.
   bool is_plausible(const std::string& node, uint32_t incarnation);
   bool is_plausible(const Alive& alive);
   bool is_plausible_accuser(const std::string& from);
@@ -200,7 +200,7 @@ class Membership {
   MembershipOptions options_;
   MembershipHost& host_;
   std::mt19937_64 random_;
-  std::vector<std::unique_ptr<Member>> members_;  // In the order of probing.
+  std::vector<std::unique_ptr<Member>> members_;  // The members, in the order of probing.
   std::unordered_map<std::string, Member*> by_name_;
   std::unordered_map<std::string, Suspicion> suspicions_;
   BroadcastQueue membership_queue_;

@@ -9,15 +9,15 @@ namespace {
 
 constexpr size_t packet_bytes_max = 10 << 20;
 constexpr size_t part_overhead = 2;
-// From this protocol on a node understands checksums.
+// Nodes understand checksums from this protocol version on.
 constexpr unsigned checksum_protocol = 5;
 
 bool understands_checksums(std::string_view versions) {
   return versions.size() > 1 && static_cast<unsigned char>(versions[1]) >= checksum_protocol;
 }
 
-// A node that returns from a split still spreads the news that all others have died. A verdict is
-// therefore doubted if its accuser is away or has just come, unless this node has just come itself.
+// After a network split, a returning node still gossips that all others have died. So a death is
+// doubted if its reporter is absent or has just joined, unless this node has just joined too.
 bool is_doubtful(const Dead& dead, const Membership& members, const Member& self, SteadyTime now) {
   constexpr Duration return_time = 10s;
   const Member* accused = members.find(dead.node);
@@ -122,7 +122,7 @@ void Membership::send(const Address& to, std::string message, std::string_view v
   send_all(to, std::move(messages), versions);
 }
 
-// Several messages travel as compounds, within their limits; what is too long for one goes alone.
+// Bundles the messages into compound packets. A message too long for a compound is sent alone.
 void Membership::send_all(const Address& to, std::vector<std::string> messages,
                           std::string_view versions) {
   const Checksum checksum = understands_checksums(versions) ? Checksum::crc32 : Checksum::none;

@@ -111,7 +111,7 @@ void Membership::on_ping(const Ping& ping, SteadyTime now) {
     return reject(Rejection::unexpected, now,
                   fmt::format("Got ping for unexpected node {}",
                               quote(std::string_view(ping.node).substr(0, name_bytes_max))));
-  // Packets arrive on connections whose address says nothing, so only the message can tell.
+  // The connection's address doesn't identify the sender, so the ping must name its source.
   if (!is_usable(ping.source))
     return reject(Rejection::implausible, now, "Got ping without a source address");
   send(ping.source, encode(Ack{ping.sequence, std::nullopt}));

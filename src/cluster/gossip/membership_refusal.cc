@@ -22,7 +22,7 @@ Member* Membership::member_at(const Address& address) {
   return nullptr;
 }
 
-// A ping that is no probe: its answer counts, its absence doesn't.
+// Sends a ping outside the probe cycle: an answer counts, but a missing one doesn't.
 void Membership::ping_aside(const Member& member, uint32_t sequence) {
   send(member.address, encode(Ping{sequence, member.name, options_.address, options_.name}));
 }
@@ -47,7 +47,7 @@ void Membership::on_refused(const Address& address, SteadyTime now) {
       member->name,
       Refusal{
           .sequence = sequence, .first = now, .latest = now, .next_ping = now + refusal_interval});
-  // The trouble may be ours alone: others try, too, and an answer through them counts.
+  // Only our own connection may be broken, so other nodes are asked to ping the member too.
   const auto helpers = random_members(indirect_checks, [&](const Member& candidate) {
     return !is_self(candidate.name) && candidate.name != member->name &&
            candidate.state == Liveness::alive;
@@ -76,7 +76,7 @@ void Membership::pursue_refusals(SteadyTime now) {
     refusal.next_ping = now + refusal_interval;
     ping_aside(*member, refusal.sequence);
     if (std::exchange(refusal.is_suspected, true)) continue;
-    // A node that still hears of this can object.
+    // The member is suspected first, so that it can object if it is still alive.
     options_.logger.info(fmt::format("Suspect {} has failed, connections are refused", name));
     on_suspect({member->incarnation, name, options_.name}, now);
   }

@@ -41,7 +41,7 @@ struct Address {
   friend auto operator<=>(const Address&, const Address&) = default;
 };
 
-// "10.0.0.1:12345", "[::1]:80"; errors name what is wrong.
+// Formats an address as "10.0.0.1:12345" or "[::1]:80". Parse errors say what is wrong.
 std::string format_address(const Address& address);
 std::string format_ip(std::string_view ip);
 Result<Address> parse_address(std::string_view text);
@@ -84,7 +84,7 @@ struct Alive {
   uint32_t incarnation = 0;
   std::string node;
   Address address;
-  std::optional<std::string> meta;  // Unset and empty are told apart on the wire.
+  std::optional<std::string> meta;  // The wire format distinguishes unset from empty.
   std::string versions;
 };
 
@@ -108,7 +108,7 @@ enum class Liveness : uint8_t { alive = 0, suspect = 1, dead = 2, left = 3 };
 struct PushPullNode {
   std::string name;
   Address address;
-  std::optional<std::string> meta;  // Unset and empty are told apart on the wire.
+  std::optional<std::string> meta;  // The wire format distinguishes unset from empty.
   uint32_t incarnation = 0;
   Liveness state = Liveness::alive;
   std::string versions;
@@ -137,7 +137,7 @@ struct RoleTable {
   std::vector<RoleChange> roles;
 };
 
-// With the type byte in front.
+// Each function encodes a message, with its type byte in front.
 std::string encode(const Ping& message);
 std::string encode(const IndirectPing& message);
 std::string encode(const Ack& message);
@@ -153,7 +153,7 @@ std::string encode(const RoleChange& message);
 // Encodes the user state of a push/pull exchange.
 std::string encode(const RoleTable& message);
 
-// From the bytes behind the type byte. Missing fields are zero, unknown ones are passed over.
+// These decode the bytes after the type byte. Missing fields are zero; unknown ones are skipped.
 Result<Ping> decode_ping(std::string_view body);
 Result<IndirectPing> decode_indirect_ping(std::string_view body);
 Result<Ack> decode_ack(std::string_view body);

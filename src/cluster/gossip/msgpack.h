@@ -22,7 +22,7 @@ class MsgpackWriter {
   void unsigned_integer(uint64_t value);
   // Fields that are signed in Grafana Alloy keep a signed encoding: 200 is d1 00 c8.
   void signed_integer(int64_t value);
-  // Values that are encoded already.
+  // Appends values that are already encoded.
   void append(std::string_view encoded) { out_ += encoded; }
 
  private:

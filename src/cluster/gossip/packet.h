@@ -15,7 +15,7 @@
 
 namespace alloy::cluster {
 
-// Several messages as one; at most 255 parts of at most 65535 bytes each (asserted).
+// Joins messages into a compound. Asserts at most 255 parts of at most 65535 bytes each.
 std::string make_compound(std::span<const std::string> parts);
 inline constexpr size_t compound_parts_max = 255;
 inline constexpr size_t compound_part_bytes_max = 65535;
@@ -24,7 +24,7 @@ enum class Checksum : uint8_t { none, crc32 };
 
 // Packs a message for the wire: compressed if that is shorter.
 std::string make_packet(std::string_view message, std::string_view label, Checksum checksum);
-// A message for a stream: always compressed, its label in front.
+// Packs a message for a stream: always compressed, with the cluster's label in front.
 std::string make_stream(std::string_view message, std::string_view label);
 
 // Returns the header of all messages in a cluster with a name; empty in a cluster without one.

@@ -39,12 +39,12 @@ Rejection reason_of(const Error& error) {
       return Rejection::label;
     case ErrorKind::full:
       return Rejection::too_large;
-    // Sent again it may arrive as it was.
+    // A bad checksum is a temporary error, since a repeated message may arrive intact.
     case ErrorKind::failed:
       return Rejection::checksum;
     case ErrorKind::timeout:
       return Rejection::truncated;
-    // Not because of what it is, but because we take no more of it.
+    // The message itself is fine, but this node has no room for more.
     case ErrorKind::stopped:
       return Rejection::full;
     case ErrorKind::invalid:

@@ -13,14 +13,14 @@
 namespace alloy::cluster {
 
 enum class Rejection : uint8_t {
-  malformed,    // Not what the protocol says.
-  truncated,    // Ends too early.
-  too_large,    // More than a message may have.
-  checksum,     // Damaged on its way.
+  malformed,    // The message violates the protocol.
+  truncated,    // The message ends too early.
+  too_large,    // The message exceeds a size limit.
+  checksum,     // The message was damaged in transit.
   label,        // The message belongs to another cluster.
   unexpected,   // The message has the wrong kind or recipient.
   implausible,  // The message is well-formed, but no honest node would send it.
-  replayed,     // Said before.
+  replayed,     // The message was received before.
   full,         // A table of ours has no room, or too much comes at once.
 };
 inline constexpr size_t rejection_count = 9;
@@ -43,7 +43,8 @@ class Rejections {
   static size_t index(Rejection reason) { return static_cast<size_t>(reason); }
 
   std::array<std::atomic<uint64_t>, rejection_count> counts_{};
-  std::array<std::atomic<int64_t>, rejection_count> next_line_{};  // On the steady clock.
+  // The next log time per reason (steady clock).
+  std::array<std::atomic<int64_t>, rejection_count> next_line_{};
 };
 
 }  // namespace alloy::cluster

@@ -7,7 +7,7 @@
 namespace alloy::cluster {
 namespace {
 
-// A value other than compressed bytes is no longer than this.
+// The size limit for any value except compressed bytes.
 constexpr size_t value_bytes_max = 64 << 10;
 
 // Returns the length of the value at the beginning, or 0 if it is incomplete.

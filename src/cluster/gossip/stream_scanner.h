@@ -11,10 +11,10 @@ namespace alloy::cluster {
 
 enum class StreamProgress : unsigned char { incomplete, complete, unusable };
 
-// Remembers how far it has looked, so that a stream that comes in small pieces costs no more.
+// The scanner remembers its position, so a stream in small pieces isn't scanned repeatedly.
 class StreamScanner {
  public:
-  // `bytes`: everything that has come so far.
+  // `bytes` is everything that has been received so far.
   StreamProgress look(std::string_view bytes);
 
  private:
@@ -26,7 +26,7 @@ class StreamScanner {
   uint64_t user_state_bytes_ = 0;
 };
 
-// The same in one go.
+// Scans the bytes in one go, without keeping a StreamScanner.
 StreamProgress stream_progress(std::string_view bytes);
 
 }  // namespace alloy::cluster

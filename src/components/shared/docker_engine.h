@@ -30,7 +30,7 @@ class DockerEngine {
   // strand as get().
   Task<Result<std::string>> url_of(std::string path, StopToken stop);
   const std::shared_ptr<net::HttpClient>& client() const { return client_; }
-  // These are known once a request has been answered.
+  // The engine's API version and kind are known once a request has been answered.
   bool has_api_before(std::string_view version) const;
   bool is_podman() const { return is_podman_; }
 

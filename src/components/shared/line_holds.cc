@@ -29,7 +29,7 @@ struct OfferedLines {
 // This is the deleter of a delivery's shared_ptr, so every copy of the pointer can reach it.
 struct LinesAttachment {
   std::shared_ptr<OfferedLines> lines;
-  // The delivery's callback owns the hold. It is null for the batch's own delivery.
+  // Null for the batch's own delivery. The delivery's callback owns the hold.
   LineHold* hold = nullptr;
   void operator()(Delivery* delivery) const { delete delivery; }
 };
@@ -171,7 +171,7 @@ DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<Delivery
   std::erase(released, batch);
   if (released.empty()) return batch;
   if (batch != nullptr) released.push_back(batch);
-  // A full writer must not hold back the other ones, as with the batches that these came in.
+  // The released lines keep their batches' rule that a full writer must not hold back the others.
   const bool is_stored = std::ranges::all_of(released, &Delivery::is_stored);
   const bool are_storing = std::ranges::all_of(released, is_storing);
   const DeliveryPointer first = released.front();

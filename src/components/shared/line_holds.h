@@ -39,8 +39,8 @@ struct FilePlace {
   std::function<int64_t(int64_t from, const Visit& visit)> read_earlier;
 };
 
-// Creates the delivery of a batch from a file, whose reader keeps `state` up to date. The files of
-// one log have the same `log`; without it, the file stands for itself.
+// Creates the delivery of a batch from a file, whose reader keeps `state` up to date. All files of
+// one log share `log`; if it is null, the file counts as a log of its own.
 DeliveryPointer make_file_delivery(Delivery::Settled settled,
                                    std::shared_ptr<const std::atomic<SourceState>> state,
                                    std::function<bool(SteadyTime)> catch_up = {},
@@ -62,7 +62,7 @@ bool is_storing(const DeliveryPointer& delivery);
 // Describes where a line came from. The caller of a stage owns the data of both members.
 struct LineOrigin {
   std::string_view line = {};  // The line's original text within the batch.
-  // A line that was held back has these holds instead.
+  // A line that was held back has these holds instead of `line`.
   std::span<const DeliveryPointer> parts = {};
 };
 
@@ -73,9 +73,8 @@ void hold_line(const DeliveryPointer& batch, LineOrigin origin,
 // Moves the holds to `released`, except those that `batch` covers.
 void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& batch,
                    std::vector<DeliveryPointer>& released);
-// Returns the delivery for the output of `batch`, which may be null, together with released lines.
-// With any of those it is a new one, so that nobody takes them for an earlier batch that comes
-// again.
+// Returns one delivery for the output of `batch` (which may be null) and the released lines. If
+// lines were released, the delivery is new, so that they aren't mistaken for a retried batch.
 DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released);
 
 // Identifies the log of a batch across rotations and changes of labels. It is null unless the batch

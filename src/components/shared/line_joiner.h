@@ -55,7 +55,7 @@ struct JoinedText {
 // thread-safe.
 template <class Key, class Head>
 class LineJoiner {
-  // A group whose time is up still waits for the lines that its source had by then.
+  // After its timeout, a group still waits for the lines that its source already had at that time.
   struct Overtime {
     SteadyTime due_at;
     SteadyTime ends_at;
@@ -103,7 +103,7 @@ class LineJoiner {
 
   struct Part {
     std::string_view text;
-    std::string_view separator = {};  // It precedes the text, except in the first part.
+    std::string_view separator = {};  // Precedes the text, except in the first part.
     DeliveryPointer delivery = nullptr;
     LineOrigin origin = {};
   };
@@ -151,7 +151,7 @@ class LineJoiner {
     has_files_ = former.has_files_;
   }
 
-  // Tells whether a part that comes now is too late. One from a file may have been there for long.
+  // Tells whether a part arriving now is too late. A file's part may have been written long before.
   bool is_due(const Group& group, SteadyTime now) const {
     return due_at(group) <= now &&
            (is_full(group) || (!group.overtime_ && source_of(group) == SourceState::unknown));

@@ -8,8 +8,8 @@
 
 namespace alloy {
 
-// Registers `measure` with the cluster while the result lives. It is only called if the component
-// is clustered or a singleton, because other work is the same on every node.
+// Registers `measure` with the cluster while the result lives. `measure` is only called for a
+// clustered or singleton component, because other work is the same on every node.
 [[nodiscard]] inline Cluster::Subscription measure_load(const Options& component,
                                                         const std::atomic<bool>& is_clustered,
                                                         ClusterLoad::Measure measure) {

@@ -47,8 +47,8 @@ struct OwnHttpServer::Metrics {
   static Task<net::ServerResponse> measure(std::shared_ptr<Metrics> self,
                                            std::shared_ptr<const net::Handler> handler,
                                            net::ServerRequest request);
-  // These must not hold `mutex` while they look up a series, because the registry holds its own
-  // lock while it calls gauge functions that take `mutex`.
+  // These functions must not hold `mutex` while they look up a series, because the registry holds
+  // its own lock while it calls gauge functions that take `mutex`.
   void begin_series(Route& route);
   Histogram& duration_of(Route& route, int status);
   Route& find_route(std::string_view method, std::string_view path);

@@ -48,10 +48,10 @@ class PageRoom {
   void give_back(Share share) { (share.is_long ? long_bytes_ : usual_bytes_) -= share.bytes; }
 
  private:
-  // What is kept for a series can be several times its lines, as for a summary. So a large page
-  // also stops growing when the program has little memory left, whoever has taken it. Series stay,
-  // so they must stop well before the level at which reading pauses: it would never resume.
-  // They must also leave room to serve the page and to scrape it, or all of them would be lost.
+  // A series can take several times the memory of its lines, as for a summary. So a large page also
+  // stops growing when the program has little memory left. Series stay in memory, so growth must
+  // stop well before the level at which reading pauses, or reading would never resume. It must also
+  // leave room to serve and scrape the page, or all series would be lost.
   bool is_memory_short() const {
     const size_t bytes = usual_bytes_ + long_bytes_;
     return memory_ != nullptr && bytes > memory_->limit() / 20 &&

@@ -87,8 +87,8 @@ std::optional<std::string> quote_label_names(std::string_view labels) {
   return labels == "}" ? std::optional(out + '}') : std::nullopt;
 }
 
-// Grafana Alloy doesn't quote unusual label names. An earlier release may have left its entry
-// beside this program's own, which then counts.
+// Grafana Alloy doesn't quote unusual label names, so its keys are converted. If the file has an
+// entry in both spellings, the one in this program's spelling wins.
 Positions with_own_keys(const Positions& stored) {
   Positions positions;
   for (const auto& [key, position] : stored) {

@@ -16,7 +16,7 @@ namespace {
 
 // The addresses and labels of one group, before they are converted to targets.
 struct GroupText {
-  std::vector<std::string_view> targets;  // The parsed document owns their texts.
+  std::vector<std::string_view> targets;  // The parsed document owns the strings.
   std::map<std::string, std::string> labels;
 };
 

@@ -11,9 +11,10 @@
 
 namespace alloy {
 
-// Returns a part of the time that the layout has twice, as +01:00 behind a date has the month.
+// Returns a time field that the layout has twice. For example, "+01:00" after a date repeats the
+// month.
 inline std::optional<std::string_view> find_repeated_part(const TimeLayout& layout) {
-  // Each part of 2036-11-27T22:48:59Z has a text of its own.
+  // All fields of 2036-11-27T22:48:59Z print differently, so repeats can be counted.
   const std::string text = layout.format({.seconds = 2'111'438'939});
   const auto count = [&](std::string_view part) {
     int found = 0;
@@ -36,7 +37,7 @@ inline std::optional<std::string> find_layout_error(const TimeLayout& layout) {
   const auto explained = [](const std::string& error) {
     return error + "; a layout shows how the time 2006-01-02T15:04:05Z07:00 is written";
   };
-  constexpr int64_t sample = 1'637'693'259;  // 2021-11-23T18:47:39Z
+  constexpr int64_t sample = 1'637'693'259;  // The sample is 2021-11-23T18:47:39Z.
   // A layout must parse its own output. This fails if an arbitrary date was written as the layout.
   for (const int64_t seconds : {sample, int64_t{1'614'906'487}}) {
     const std::string text = layout.format({.seconds = seconds});

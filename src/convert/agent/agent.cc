@@ -41,7 +41,7 @@ Flags read_flags(const std::vector<std::string>& arguments) {
   return flags;
 }
 
-// Settings of `metrics` that have no counterpart.
+// Reports the settings of `metrics` that have no counterpart.
 void check_metrics(const Context& context) {
   const YamlNode& metrics = context.part(context.root, "metrics");
   for (const std::string_view name :
@@ -96,7 +96,8 @@ void convert_all(const Context& context, const Flags& flags) {
     context.diagnostics.add_unsupported("agent_management config", given->line);
 }
 
-// It stands for an empty guard until the result is written. YAML can't contain it.
+// A placeholder for an empty client authentication setting until the result is written. YAML can't
+// contain it.
 constexpr std::string_view lost_guard = "\x01lost";
 
 bool ends_before_value(std::string_view line) {
@@ -104,14 +105,14 @@ bool ends_before_value(std::string_view line) {
   return line.ends_with(':') || line.substr(line.rfind(' ') + 1).starts_with('&');
 }
 
-// Adds the lines whose value is a gap elsewhere: at an anchor, or alone on the next line.
+// Adds the lines that get an empty variable indirectly: from an anchor, or from the next line.
 void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   std::set<std::string_view> anchors;
   const std::vector<std::string_view> lines = split(text, '\n');
   for (size_t number = 1; number <= lines.size(); ++number) {
     const std::string_view line = lines[number - 1];
     const std::vector<std::string_view> words = split(trim(line), ' ');
-    // The mark of a comment may also stand within quotation marks.
+    // The line is also checked whole, since " #" may be inside quotes and not begin a comment.
     const bool lacks_value =
         ends_before_value(line) || ends_before_value(line.substr(0, line.find(" #")));
     if (lacks_value && number < lines.size() && gaps.contains(number + 1) &&
@@ -125,7 +126,7 @@ void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   }
 }
 
-// A literal empty guard would let everybody in, so one that a variable has left empty is marked.
+// An empty client authentication setting admits everyone, so it is marked if a variable emptied it.
 void mark_lost_guards(YamlNode& node, const std::set<size_t>& gaps, bool is_syslog = false) {
   constexpr std::string_view of_servers[] = {"client_auth_type", "client_ca", "client_ca_file"};
   for (YamlNode& item : node.items) mark_lost_guards(item, gaps);

@@ -1,4 +1,4 @@
-// Configurations of Grafana Agent in static mode.
+// Converts configurations of Grafana Agent in static mode.
 #pragma once
 
 #include "convert/convert.h"

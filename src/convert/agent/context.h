@@ -31,15 +31,15 @@ struct Context {
   }
 };
 
-// "metrics_shop" and the like, as a label.
+// Returns a component label such as "metrics_shop".
 std::string label_of(std::string_view what, std::string_view name);
 
-// In the order in which their components are written.
+// These functions are listed in the order in which their components are written.
 void convert_metrics(const Context& context);
 void convert_logs(const Context& context);
 void convert_server(const Context& context);
 void convert_integrations(const Context& context);
-// With -enable-features=integrations-next.
+// Converts the integrations of an agent run with -enable-features=integrations-next.
 void convert_next_integrations(const Context& context);
 void convert_traces(const Context& context);
 

@@ -103,7 +103,7 @@ constexpr Place blackbox[] = {{"blackbox_targets", "targets"}, {"blackbox_config
 constexpr Place snmp[] = {
     {"snmp_targets", "targets"}, {"walk_params", "walk_param"}, {"snmp_config", "config"}};
 
-// A list of {key: a, value: b} as {a: b}.
+// Converts a list of {key: a, value: b} to the map {a: b}.
 void make_map(Settings settings, std::string_view name, std::string_view key) {
   YamlNode* list = settings.find(name);
   if (list == nullptr || !list->is_list()) return;
@@ -169,7 +169,7 @@ void reshape_mongodb(Settings settings) {
   settings.set_default("discovering_mode", "true");
 }
 
-// Lists are one text there, with commas.
+// The agent's Windows exporter takes each list as one string with commas.
 void reshape_windows(Settings settings) {
   const auto make_list = [](Settings block, std::string_view name) {
     YamlNode* given = block.find(name);
@@ -261,8 +261,7 @@ constexpr std::array table = {
              .reshape = reshape_mongodb},
 };
 
-// These come last among the newer integrations. The others come before them, in the order of the
-// table.
+// These exporters come last among the newer integrations. All others keep the order of the table.
 constexpr std::string_view last_of_next[] = {
     "agent", "apache_http", "blackbox", "snmp", "gcp_exporter", "mssql", "mongodb_exporter"};
 

@@ -52,7 +52,7 @@ constexpr Outline cloudwatch_outlines[] = {
 
 // The destination of an exporter's metrics, and the settings of the scrape.
 struct Target {
-  std::string job;  // "integrations/node_exporter"
+  std::string job;  // The job label, such as "integrations/node_exporter".
   std::string targets;
   std::string receiver;
   const YamlNode& global;
@@ -87,7 +87,7 @@ bool names_job(const YamlNode& rules) {
       rules.items, [](const YamlNode& each) { return each.text_of("target_label") == "job"; });
 }
 
-// The component of the exporter; its id.
+// Adds the exporter's component and returns its id.
 std::string add_exporter(const Context& context, const Exporter& exporter, const YamlNode& source,
                          std::string_view label_name) {
   Component component{fmt::format("prometheus.exporter.{}", exporter.component), {}};
@@ -98,7 +98,7 @@ std::string add_exporter(const Context& context, const Exporter& exporter, const
     // With several brokers, the exporter for Kafka needs to be told its instance.
     if (name != "instance" || exporter.component != "kafka") Settings(settings).remove(name);
   }
-  // It would need a file of its own.
+  // The statsd mapping is refused, because it would need a separate file.
   if (const YamlNode* mapping = source.find("mapping_config"))
     context.diagnostics.add(
         Severity::error, "mapping_config is not supported in statsd_exporter integrations config",
@@ -288,7 +288,7 @@ void add_faro_receiver(const Context& context, const YamlNode& settings) {
   } else {
     context.reader.refuse("this program has no faro.receiver");
   }
-  // Grafana Alloy's converter writes these even if they say nothing.
+  // Grafana Alloy's converter writes these attributes even if they are empty.
   if (!faro.arguments.has("extra_log_labels"))
     faro.arguments.set("extra_log_labels", Expression{"{}"});
   faro.arguments.set("log_format", Expression{R"("")"});

@@ -1,5 +1,5 @@
-// `metrics` and `logs` of Grafana Agent: configurations of Prometheus and Promtail with a name
-// each.
+// Converts `metrics` and `logs` of Grafana Agent, which are lists of named Prometheus and Promtail
+// configurations.
 #include <set>
 
 #include <fmt/format.h>
@@ -17,7 +17,7 @@
 namespace alloy::convert::agent {
 namespace {
 
-// The agent's defaults, where Prometheus has others.
+// Adds the agent's defaults where they differ from those of Prometheus.
 YamlNode with_defaults(YamlNode config, std::string_view instance) {
   Settings settings(config);
   if (config.text_of("name").empty())

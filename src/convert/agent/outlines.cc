@@ -1,4 +1,4 @@
-// The keys of a Grafana Agent's configuration that no schema of ours describes.
+// Lists the keys of a Grafana Agent configuration that none of our schemas describes.
 #include "convert/agent/context.h"
 #include "convert/outline.h"
 

@@ -32,14 +32,14 @@ std::string json_text(std::string_view text) {
   return out + '"';
 }
 
-// "1m30s" of 90 s, in the units of Prometheus.
+// Formats a duration in the units of Prometheus: 90 s becomes "1m30s".
 std::string duration_text(std::string_view text) {
   const auto duration = parse_any_duration(text);
   if (!duration) return std::string(text);
   struct Unit {
     std::string_view name;
     Duration length;
-    bool must_fit;  // Only used where nothing is left.
+    bool must_fit;  // The unit is only used if it leaves no remainder.
   };
   constexpr Unit units[] = {{"y", 365 * 24h, true}, {"w", 7 * 24h, true}, {"d", 24h, true},
                             {"h", 1h, false},       {"m", 1min, false},   {"s", 1s, false},
@@ -115,7 +115,7 @@ std::string encode_map(const YamlNode& map, std::span<const Member> members) {
   return out.text();
 }
 
-// {"a":"b"}, sorted.
+// Encodes a map of strings as JSON with sorted keys: {"a":"b"}.
 std::string encode_texts(const YamlNode& map) {
   std::vector<YamlMember> members = map.members;
   std::ranges::sort(members, {}, &YamlMember::key);

@@ -9,7 +9,7 @@
 
 namespace alloy::convert::agent {
 
-// "<instance>-3f2a91": the digits are of the MD5 of all settings as JSON, defaults included.
+// Returns "<instance>-3f2a91", with digits from the MD5 of all settings and defaults as JSON.
 std::string remote_write_name(std::string_view instance, const YamlNode& config);
 
 }  // namespace alloy::convert::agent

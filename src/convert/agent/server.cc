@@ -1,4 +1,4 @@
-// `server` of Grafana Agent: its logs, and the certificate of its HTTP server.
+// Converts `server` of Grafana Agent: its logging, and the certificate of its HTTP server.
 #include <array>
 
 #include <fmt/format.h>

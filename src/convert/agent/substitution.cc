@@ -35,7 +35,7 @@ std::optional<int64_t> integer(std::string_view text) {
   return number;
 }
 
-// A negative start counts from the end. Where there is no number, the whole text is meant.
+// Returns a substring. A negative start counts from the end; an invalid one selects the whole text.
 std::string part_of(const std::string& text, std::string_view start, std::string_view length) {
   const auto size = static_cast<int64_t>(text.size());
   auto from = integer(start);
@@ -104,7 +104,7 @@ class Substitution {
     return true;
   }
 
-  // Returns the first of the forms that follows, and skips it.
+  // Consumes and returns the first of `forms` that the remaining text begins with.
   std::string_view form(std::initializer_list<std::string_view> forms) {
     const auto* found =
         std::ranges::find_if(forms, [&](std::string_view one) { return takes(one); });
@@ -182,7 +182,7 @@ class Substitution {
     return value;
   }
 
-  std::string_view text_;  // Belongs to the caller of substitute().
+  std::string_view text_;  // The caller of substitute() owns the text.
   size_t at_ = 0;
   int depth_ = 1;
 };

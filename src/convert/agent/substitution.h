@@ -11,8 +11,8 @@
 namespace alloy::convert::agent {
 
 // Replaces "${NAME}", "${NAME:-default}" and the other forms that the agent knows: case, length,
-// parts, removal and replacement. "$$" becomes "$", and "${1}" stays for regular expressions.
-// Error: a form that isn't complete. `gaps` gets the lines of the result in which one is empty.
+// substring, removal and replacement. "$$" becomes "$", and "${1}" stays for regular expressions.
+// Fails for an incomplete form. `gaps` gets the result's lines in which a variable is empty.
 Result<std::string> substitute(std::string_view text, std::set<size_t>* gaps = nullptr);
 
 }  // namespace alloy::convert::agent

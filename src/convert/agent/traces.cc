@@ -1,5 +1,5 @@
-// `traces` of Grafana Agent, which is an OpenTelemetry Collector with names of its own for what
-// goes in and out: each configuration is first written as one of a Collector.
+// Converts `traces` of Grafana Agent, an OpenTelemetry Collector with its own names for inputs and
+// outputs. Each configuration is first rewritten as a Collector configuration.
 #include <algorithm>
 #include <array>
 
@@ -23,7 +23,7 @@ YamlNode list_of(const std::vector<std::string>& texts) {
   return list;
 }
 
-// A header can't follow a file, so the file is read now, as the agent did when it started.
+// A header can't refer to a file, so the password file is read now, as the agent did at its start.
 std::string password_of(const YamlNode& basic_auth, SourceReader& reader) {
   const std::string path(basic_auth.text_of("password_file"));
   if (path.empty()) return std::string(basic_auth.text_of("password"));
@@ -36,7 +36,7 @@ std::string password_of(const YamlNode& basic_auth, SourceReader& reader) {
   return "";
 }
 
-// One configuration on its way into a Collector's.
+// Rewrites one of the agent's traces configurations as a Collector configuration.
 class TracesConfig {
  public:
   TracesConfig(const Context& context, const YamlNode& config)
@@ -65,14 +65,14 @@ class TracesConfig {
   std::vector<std::string> receivers_;
   std::vector<std::string>
       processors_;                  // The processors before the load balancer, if there is one.
-  std::vector<std::string> later_;  // and the others.
+  std::vector<std::string> later_;  // The remaining processors.
   std::vector<std::string> exporters_;
   std::vector<std::string> extensions_;
-  std::vector<std::string> everywhere_;  // Exporters of each pipeline.
+  std::vector<std::string> everywhere_;  // Exporters that every pipeline gets.
   bool has_span_metrics_ = false;
 };
 
-// Processors know the sender unless the configuration disables this.
+// Receivers pass the sender's metadata to processors unless the configuration disables this.
 void TracesConfig::add_receivers() {
   out_.set("receivers", part("receivers"));
   for (YamlMember& receiver : out_.at("receivers").node().members) {
@@ -260,7 +260,7 @@ YamlNode TracesConfig::to_collector() {
   return std::move(root_);
 }
 
-// Targets whose labels spans get.
+// Converts the discovery of the targets whose labels are added to spans.
 void fill_discovery(const Context& context, const YamlNode& settings, Component& component) {
   TargetList targets;
   for (const YamlNode& scrape :
@@ -312,7 +312,7 @@ void fill_metrics_exporter(const Context& context, const YamlNode& settings, Com
     receiver = relabel.id() + ".receiver";
     context.components.push_back(std::move(relabel));
   }
-  // Grafana Alloy's text has this value, although the component refuses it.
+  // Grafana Alloy's converter writes this value, although the component refuses it.
   if (context.purpose == Purpose::text)
     component.arguments.set("gc_frequency", Value::string("0s"));
   component.arguments.set("forward_to", Expression{fmt::format("[{}]", receiver)});

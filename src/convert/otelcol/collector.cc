@@ -21,14 +21,14 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// {authenticator: x} is x with us.
+// Replaces `auth: {authenticator: x}` with `auth: x`, as our components expect.
 void flatten_authenticators(YamlNode& node) {
   for (YamlMember& member : node.members) {
     const YamlNode* id = member.key == "auth" ? member.value.find("authenticator") : nullptr;
-    // With further keys it stays a map, which the reader refuses.
+    // With further keys, `auth` stays a map, which the reader refuses.
     if (id != nullptr && member.value.members.size() == 1) {
       YamlNode flat = *id;
-      if (flat.is_null()) flat.kind = YamlNode::Kind::scalar;  // It must not mean "no auth".
+      if (flat.is_null()) flat.kind = YamlNode::Kind::scalar;  // Null must not mean "no auth".
       member.value = std::move(flat);
     }
     flatten_authenticators(member.value);
@@ -132,7 +132,8 @@ std::string CollectorConverter::label_of(std::string_view group, std::string_vie
   return syntax::sanitize_identifier(label);
 }
 
-// A substitute has its type in its label, since another kind may become the same component.
+// A substitute's label includes the Collector's type, since two types may become the same
+// component.
 std::string CollectorConverter::plain_label_of(const Kind& kind, std::string_view group,
                                                std::string_view id) const {
   const bool shares_component = kind.is_substitute && !kind.component.ends_with(kind.type);
@@ -183,8 +184,8 @@ std::string CollectorConverter::reference_to(std::string_view id, bool is_proces
   return fmt::format("{}.{}.input", kind.component, label_of(kind, group.name, id));
 }
 
-// Receivers are there once, for all groups. So are connectors in a configuration that is to run; in
-// a text they have an output in their own group alone, as in Grafana Alloy.
+// Receivers exist once for all groups, and so do connectors in a configuration that is to run. In
+// printed text, a connector only has outputs in its own group, as in Grafana Alloy.
 void CollectorConverter::add_outputs(const Instance& instance, const Kind& kind,
                                      Draft& arguments) const {
   const bool serves_all =
@@ -240,7 +241,7 @@ void CollectorConverter::drop_lost(const Kind& kind, std::string_view what, Yaml
   }
 }
 
-// A token in a file is followed by a component of its own.
+// A token file gets a separate component that watches it.
 void CollectorConverter::add_token_file(YamlNode& settings, const std::string& label) {
   Settings bearer(settings, used_);
   const YamlNode* name = bearer.find("filename");
@@ -299,7 +300,7 @@ void CollectorConverter::convert_instance(const Instance& instance) {
   if (!is_first && (is_shared(kind) || instance.section == Section::receiver)) return;
   const size_t before = components_->size();
   const YamlNode& source = *settings_of(instance.section, instance.id);
-  // The user hasn't written these settings, or hears that all of them are left out.
+  // Unused settings aren't reported if they are generated, or if the whole component is left out.
   const bool is_exempt = kind.type.starts_with('@') || (kind.is_substitute && is_left_out(kind));
   if (options_.wiring == Wiring::as_collector && !is_exempt) {
     write_with_account(instance, kind, source);

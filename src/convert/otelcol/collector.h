@@ -1,4 +1,4 @@
-// The components of an OpenTelemetry Collector as ours.
+// Converts the components of an OpenTelemetry Collector to ours.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@
 
 namespace alloy::convert::otelcol {
 
-// A checked configuration: what is named in it is there.
+// Converts a configuration that has been checked, so every component that it names exists.
 class CollectorConverter {
  public:
   struct Options {
@@ -25,19 +25,19 @@ class CollectorConverter {
     std::string label_prefix = {};
     Purpose purpose = Purpose::text;
     Wiring wiring = Wiring::by_name;
-    // Writes the arguments of what only a part of another program's configuration has: kinds whose
-    // type begins with "@". May add components before it.
+    // Writes the arguments of internal kinds (their type begins with "@"), which stand for parts of
+    // another program's configuration. It may add further components first.
     std::function<void(const YamlNode& settings, Component& component)> fill = {};
-    const ReferenceIndex* references = nullptr;  // Those that have been replaced in `root`.
+    const ReferenceIndex* references = nullptr;  // The references that were expanded in `root`.
   };
 
   explicit CollectorConverter(Options options) : options_(std::move(options)) {}
 
-  // Adds the components. Errors in their settings are an error.
+  // Adds the converted components. Fails if their settings have errors.
   Result<> convert(std::vector<Component>& components, Diagnostics& diagnostics);
-  // Returns the errors of that error one by one.
+  // Returns the individual errors after convert() has failed.
   std::vector<SourceReader::SourceError> errors() const { return reader_.errors(); }
-  // Names the Collector's component from which each of ours was made, by the id of ours.
+  // Maps the id of each of our components to the Collector's component that it was made from.
   using Origins = std::map<std::string, std::pair<Section, std::string>, std::less<>>;
   const Origins& origins() const { return origins_; }
 
@@ -77,14 +77,14 @@ class CollectorConverter {
   std::vector<PipelineGroup> groups_;
   std::vector<std::string> extensions_;
   std::set<std::pair<Section, std::string>> converted_;
-  // For the name and the plain label of our component: the groups and ids that would get them.
+  // Maps a component's name and plain label to the groups and ids that would get that label.
   std::map<std::pair<std::string_view, std::string>, std::set<std::pair<std::string, std::string>>>
       label_owners_;
   SourceReader reader_;
   Origins origins_;
   std::vector<Component>* components_ = nullptr;
   Diagnostics* diagnostics_ = nullptr;
-  UsedLines* used_ = nullptr;  // It is null unless an account is kept.
+  UsedLines* used_ = nullptr;  // Null unless used settings are being tracked.
 };
 
 }  // namespace alloy::convert::otelcol

@@ -84,7 +84,7 @@ std::vector<MarkedVariable> variables_in(std::string_view text) {
   return variables;
 }
 
-// The text with the variables as an expression.
+// Converts a text with marked variables to an expression.
 std::string text_expression(std::string_view text) {
   std::vector<std::string> parts;
   size_t done = 0;

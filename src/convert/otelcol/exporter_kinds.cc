@@ -1,4 +1,4 @@
-// Exporters of an OpenTelemetry Collector.
+// Converts the exporters of an OpenTelemetry Collector.
 #include <algorithm>
 #include <array>
 #include <span>
@@ -46,7 +46,7 @@ void reshape_opensearch(Settings settings) {
   settings.at("client").set_default("compression", "none");
 }
 
-// A Cloud ID is "NAME:" and "DOMAIN$CLUSTER$KIBANA" in base64. One that isn't stays, to be refused.
+// A Cloud ID is "NAME:" plus "DOMAIN$CLUSTER$KIBANA" in base64. An invalid one is refused later.
 void reshape_cloud_id(Settings settings) {
   const std::string_view id = settings.node().text_of("cloudid");
   const auto decoded = decode_base64(id.substr(id.find(':') + 1), Base64Alphabet::standard);
@@ -60,7 +60,7 @@ void reshape_elasticsearch(Settings settings) {
   reshape_cloud_id(settings);
   YamlNode* const all = settings.find("endpoints");
   if (all != nullptr && !settings.has("endpoint")) {
-    // A text, as that of a variable, has commas between the URLs.
+    // A single string, as from a variable, has commas between the URLs.
     if (all->is_scalar()) *all = split_at_commas(*all);
     if (!all->items.empty()) {
       YamlNode first = std::move(all->items.front());
@@ -76,7 +76,7 @@ void reshape_elasticsearch(Settings settings) {
   settings.at("client").set_default("timeout", "90s");
 }
 
-// Unlike those of other exporters, its batches are measured in bytes by default.
+// Unlike other exporters, this exporter measures its batches in bytes by default.
 void measure_bulk_in_bytes(Settings settings) {
   settings.if_given("sending_queue", [](Settings queue) {
     if (!queue.has("sizer")) measure_batch_in_bytes(queue, 1'000'000);
@@ -87,11 +87,11 @@ void reshape_faro(Settings settings) {
   settings.gather("client", {"sending_queue", "retry_on_failure"});
 }
 
-// Written with a capital, as the Collector prints them.
+// Verbosity levels are capitalised, as the Collector prints them.
 void reshape_debug(Settings settings) {
   settings.set_default("verbosity", "basic");
   std::string& verbosity = settings.find("verbosity")->text;
-  // A wrong word stays as it is: in another spelling, an error wouldn't hide it as a reference.
+  // An invalid word keeps its case, or errors couldn't mask it as the value of a reference.
   for (const std::string_view known : {"None", "Basic", "Normal", "Detailed"})
     if (ascii::lower(verbosity) == ascii::lower(known)) verbosity = known;
 }
@@ -106,10 +106,10 @@ void reshape_logging(Settings settings) {
 }
 
 void reshape_load_balancer(Settings settings) {
-  settings.at("sending_queue");  // Without it, ours has none.
+  settings.at("sending_queue");  // Without the block, our exporter has no queue.
   settings.if_given("protocol", [](Settings protocol) {
     protocol.if_given("otlp", [](Settings otlp) {
-      otlp.use_up("endpoint");  // The resolver says where.
+      otlp.use_up("endpoint");  // The resolver supplies the endpoints.
       otlp.rename("sending_queue", "queue");
       otlp.rename("retry_on_failure", "retry");
       otlp.gather("client", {"timeout", "queue", "retry"});
@@ -139,7 +139,7 @@ void reshape_kafka_exporter(Settings settings) {
   settings.if_given("metadata", [](Settings metadata) {
     metadata.if_given("retry", [](Settings retry) { retry.rename("max", "max_retries"); });
   });
-  // The Collector chooses these by empty maps.
+  // The Collector selects these partitioners with an empty map.
   settings.if_given("record_partitioner", [](Settings partitioner) {
     for (const std::string_view name : {"round_robin", "least_backup"})
       if (const YamlNode* way = partitioner.find(name);
@@ -187,7 +187,7 @@ constexpr std::array<std::string_view, 13> client_settings = {"endpoint",
                                                               "disable_keep_alives",
                                                               "force_attempt_http2"};
 
-// Moves what both have in common into `client`.
+// Moves the settings with these names into `client`.
 void gather_client(Settings settings, std::span<const std::string_view> names) {
   YamlNode client;
   for (const std::string_view name : names) {
@@ -198,7 +198,7 @@ void gather_client(Settings settings, std::span<const std::string_view> names) {
   }
   Settings inner = settings.at("client");
   std::ranges::move(client.members, std::back_inserter(inner.node().members));
-  // Of TLS, Grafana Alloy can only leave out the check. The rest stays in its block.
+  // Grafana Alloy's only TLS option here is to skip verification. Other settings stay in `tls`.
   if (inner.has("tls")) {
     Settings tls = inner.at("tls");
     const bool is_unchecked =
@@ -255,7 +255,7 @@ void reshape_file(Settings settings) {
                     [](Settings rotation) { rotation.set_default("max_megabytes", "0"); });
 }
 
-// An empty endpoint is that of Google.
+// An empty endpoint means Google's default endpoint.
 void reshape_google(Settings settings) {
   reshape_project(settings);
   settings.set_default("user_agent", "");
@@ -278,7 +278,7 @@ void reshape_managed_prometheus(Settings settings) {
   metric.set_default("service_resource_labels", "false");
 }
 
-// Unlike other exporters, this one tries once unless told otherwise.
+// Unlike other exporters, the Pub/Sub exporter doesn't retry by default.
 void reshape_publisher(Settings settings) {
   reshape_project(settings);
   settings.at("watermark").set_default("behavior", "current");

@@ -44,7 +44,7 @@ bool counts_spans(std::string_view connector) {
   return type == "spanmetrics" || type == "servicegraph";
 }
 
-// The exporters of one pipeline, by whether they need the totals of each sender.
+// The exporters of one pipeline, split by whether they need separate totals per sender.
 struct DividedExporters {
   YamlNode apart = list_node({}, 0);
   YamlNode joined = list_node({}, 0);
@@ -86,7 +86,7 @@ class TotalsJoiner {
       DividedExporters divided = divide(pipelines()[i].value);
       is_grouped |= divided.has_grouping_batch;
       if (!has_totals(i, "receivers", connector.key)) {
-        // A connector asks for the sender on behalf of all its signals.
+        // A connector that needs the sender's identity needs it for all its signals.
         is_grouped |= !divided.apart.items.empty();
         continue;
       }
@@ -96,8 +96,8 @@ class TotalsJoiner {
     const std::string id = connector.key;
     if (is_needed_apart) exporters_.insert(id);
     if (is_grouped) grouping_connectors_.insert(id);
-    // Of the connectors that only pass data on, the others name their pipelines and can't be
-    // copied.
+    // Of the pass-through connectors, only `forward` can be copied; the others name their
+    // pipelines.
     const bool is_changed = counts_spans(id) ? is_needed_apart || is_grouped
                                              : is_needed_apart && type_of(id) == "forward";
     if (behind.empty() || !is_changed) return;
@@ -126,7 +126,7 @@ class TotalsJoiner {
     }
   }
 
-  // A `forward` may carry other signals beside the totals, and those keep their way.
+  // A `forward` connector may carry other signals besides the totals; those aren't rerouted.
   bool has_totals(size_t pipeline, std::string_view key, const std::string& connector) {
     return contains(ids(pipeline, key), connector, &YamlNode::text) &&
            (type_of(connector) != "forward" || type_of(pipelines()[pipeline].key) == "metrics");
@@ -171,8 +171,9 @@ class TotalsJoiner {
   YamlNode& root_;
   // These are the ids of the components that use the sender's identity.
   const std::set<std::string> processors_;
-  std::set<std::string> exporters_;            // A connector counts if it leads to one of them.
-  std::set<std::string> grouping_connectors_;  // They ask for a sender that no total needs.
+  std::set<std::string> exporters_;  // Includes connectors that lead to such an exporter.
+  // Connectors that need the sender, but not for totals.
+  std::set<std::string> grouping_connectors_;
   std::set<std::string> seen_;
 };
 

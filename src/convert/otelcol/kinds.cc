@@ -23,9 +23,9 @@ std::string plain(std::string_view type) {
   return name;
 }
 
-// Only the block can name files, or lack the password, as where the user name is a key.
+// `client_auth` stays a block if it names files, or if the user name is a key without a password.
 void reshape_basic(Settings settings) {
-  // A mistake would leave the former users in force, so an emptied list becomes one without users.
+  // An emptied list becomes one without users, since an error would keep the former users valid.
   const YamlNode* users = member_or_null(settings.node(), "htpasswd").find("inline");
   if (users != nullptr && users->tag == empty_reference_tag)
     settings.at("htpasswd").set("inline", text_node("# no users"));
@@ -33,7 +33,7 @@ void reshape_basic(Settings settings) {
   if (client == nullptr || client->find("username_file") != nullptr ||
       client->find("password_file") != nullptr)
     return;
-  // A password that a reference has lost stays a mistake, so that a reload keeps the former one.
+  // A password that a reference leaves empty stays an error, so that a reload keeps the former one.
   const YamlNode& password = member_or_null(*client, "password");
   const bool is_only_key = !client->text_of("username").empty() && password.text.empty() &&
                            password.tag != empty_reference_tag &&
@@ -56,7 +56,7 @@ void reshape_bearer(Settings settings) {
 
 void reshape_headers(Settings settings) { settings.rename("headers", "header"); }
 
-// A parameter may have several values with us.
+// Our component takes a list of values for each parameter.
 void reshape_oauth2(Settings settings) {
   settings.if_given("endpoint_params", [](Settings parameters) {
     for (YamlMember& member : parameters.node().members) {
@@ -196,7 +196,7 @@ std::string_view spelled_type(const Kind& kind) {
         "load_balancing", "otlp_http", "resource_detection", "service_graph", "signal_to_metrics",
         "span_metrics", "splunk_hec", "tcp_log"})
     if (plain(name) == kind.type) return name;
-  // For the others, the name of our component has the underscores that the table leaves out.
+  // For other types, our component's name has the underscores that the table leaves out.
   const std::string_view ours = kind.component.substr(kind.component.rfind('.') + 1);
   return plain(ours) == kind.type ? ours : kind.type;
 }
@@ -265,13 +265,13 @@ void add_collector_defaults(const Kind& kind, YamlNode& settings) {
       Settings(settings).set_default(name, std::string(value));
 }
 
-// A wrong word stays as it is: in another spelling, an error wouldn't hide it as a reference.
+// An invalid word keeps its case, or errors couldn't mask it as the value of a reference.
 void lower_words_of_ottl(YamlNode& settings) {
   constexpr std::string_view words[] = {"propagate", "ignore",    "silent", "resource",  "scope",
                                         "span",      "spanevent", "metric", "datapoint", "log"};
   for (YamlNode& item : settings.items) lower_words_of_ottl(item);
   for (YamlMember& member : settings.members) {
-    if (member.key == "value") continue;  // Users choose what is below it.
+    if (member.key == "value") continue;  // The keys below `value` are the user's data.
     std::string& text = member.value.text;
     const bool is_word = member.key == "error_mode" || member.key == "context";
     if (is_word && contains(words, ascii::lower(text))) text = ascii::lower(text);
@@ -295,7 +295,7 @@ void reshape_sections(Settings exporter) {
   // Some exporters have their client further down.
   for (const std::string_view name : {"http", "protocol", "otlp"})
     if (member_or_null(exporter.node(), name).is_map()) reshape_sections(exporter.at(name));
-  // The Collector ignores `insecure` beside an authority, and still checks the server.
+  // The Collector ignores `insecure` if a CA is given, and still verifies the server.
   exporter.if_given("tls", [](Settings tls) {
     if (!tls.node().text_of("ca_file").empty() || !tls.node().text_of("ca_pem").empty())
       tls.use_up("insecure");

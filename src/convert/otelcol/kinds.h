@@ -23,9 +23,9 @@ struct Substitution;
 
 struct Kind {
   Section section;
-  std::string_view type;       // "otlphttp"
-  std::string_view component;  // "otelcol.exporter.otlphttp"
-  // The signals of its output: of "mlt" for metrics, logs and traces.
+  std::string_view type;       // The Collector's type, such as "otlphttp".
+  std::string_view component;  // Our component, such as "otelcol.exporter.otlphttp".
+  // The output signals, as letters of "mlt" for metrics, logs and traces.
   std::string_view signals = {};
   void (*reshape)(Settings settings) = nullptr;
   // Grafana Alloy has no converter for the kind, and another component does its job. If `component`
@@ -40,11 +40,11 @@ struct Kind {
   void (*reshape_further)(Settings settings) = nullptr;
   std::string_view takes = "mlt";  // The signals of its input, if it is an exporter or connector.
   std::string_view why_left_out = "this program's own server has /-/healthy, /debug/pprof and a UI";
-  // This kind takes its place in a text that Grafana Alloy has to run.
+  // The kind to use instead in a result that Grafana Alloy has to run.
   const Kind* portable = nullptr;
 };
 
-// Returns null if there is none. Newer names are the older ones with underscores.
+// Returns null for an unknown type. Newer type names only differ by underscores.
 const Kind* find_kind(Section section, std::string_view type);
 std::span<const Kind> kinds_of(Section section);
 // Returns the type as the Collector spells it.
@@ -67,7 +67,7 @@ void measure_batch_in_bytes(Settings queue, int64_t usual_min_size);
 // Grafana Alloy's converter makes. It runs before `reshape`.
 void add_collector_defaults(const Kind& kind, YamlNode& settings);
 
-// The kinds by what they are.
+// The kinds of each section of a Collector's configuration.
 extern const std::span<const Kind> extension_kinds;
 extern const std::span<const Kind> receiver_kinds;
 extern const std::span<const Kind> processor_kinds;

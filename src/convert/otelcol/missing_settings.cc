@@ -20,7 +20,7 @@ struct MissingSettings {
 constexpr std::string_view with_connections = "receiver processor exporter extension";
 
 constexpr MissingSettings missing_settings[] = {
-    // These only tune what works differently here, or belong to something that is refused.
+    // These settings only tune what works differently here, or belong to an unsupported feature.
     {with_connections,
      "client_ca_file_reload compression compression_params cookies dialer disable_keep_alives "
      "force_attempt_http2 http2_ping_timeout http2_read_idle_timeout idle_conn_timeout "
@@ -48,7 +48,7 @@ constexpr MissingSettings missing_settings[] = {
      "resolve_canonical_bootstrap_servers_only routing_attributes session_duration tail_storage "
      "telemetry top_query_collection"},
 
-    // These make a difference.
+    // Leaving out the following settings changes the behaviour.
     {with_connections, "headers", "requests lack these headers"},
     {with_connections, "proxy_url", "requests don't go through this proxy"},
     {with_connections, "response_headers", "answers lack these headers"},
@@ -67,7 +67,7 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/vcenter", "attributes", "points keep all their attributes"},
     {"exporter/datadog", "orchestrator_explorer", "objects of Kubernetes are sent as logs"},
 
-    // These work here, and are only left out of a text that Grafana Alloy has to run.
+    // These settings work here, and are only left out of a result that Grafana Alloy has to run.
     {"receiver/awscloudwatch", "pattern"},
     {"receiver/cloudflare", "max_request_body_size"},
     {with_connections, "user_agent"},
@@ -77,7 +77,7 @@ constexpr MissingSettings missing_settings[] = {
     {"exporter/kafka", "record_headers"},
     {"extension/sigv4auth", "web_identity_token_file"},
 
-    // These work in every type that has them.
+    // These settings are supported in every type that has them.
     {"",
      "access_token_passthrough attributes create_directory default_value directory_permissions "
      "enable_metrics_sampling_method external_id metrics_timestamp_offset"},

@@ -1,4 +1,4 @@
-// The settings of the Collector's types that our components lack, and what their lack does.
+// Lists the Collector's settings that our components lack, and the effect of leaving them out.
 #pragma once
 
 #include <string_view>
@@ -7,13 +7,14 @@ namespace alloy::convert::otelcol {
 
 struct MissingSetting {
   enum class Fate : unsigned char {
-    unknown,    // No type has it.
-    misplaced,  // Only other types, or other parts of this one, have it.
-    essential,  // Without it, data would be unprotected, or other data would be sent.
+    unknown,    // No type has the setting.
+    misplaced,  // The setting belongs to another type or block.
+    essential,  // Omitting the setting would leave data unprotected, or send other data.
     left_out,
   };
   Fate fate = Fate::unknown;
-  std::string_view effect = {};  // What differs without it. It is empty if the data stays the same.
+  // The effect of omitting the setting; empty if the data is the same.
+  std::string_view effect = {};
 };
 
 // `component` is a section and an id, such as "exporter/otlp_http/main".

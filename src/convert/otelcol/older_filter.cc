@@ -17,7 +17,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// Says which path of OTTL a property of a choice looks at.
+// Maps a property of `include` or `exclude` to the OTTL path that it tests.
 struct FilterProperty {
   enum class Form : unsigned char { any_text, any_kind, all_attributes, all_libraries, severity };
   std::string_view name;
@@ -46,7 +46,7 @@ constexpr std::string_view kinds_of_spans[] = {"SPAN_KIND_INTERNAL", "SPAN_KIND_
                                                "SPAN_KIND_CLIENT", "SPAN_KIND_PRODUCER",
                                                "SPAN_KIND_CONSUMER"};
 
-using Condition = std::optional<std::string>;  // It is empty if there is no equivalent.
+using Condition = std::optional<std::string>;  // Empty if OTTL has no equivalent.
 
 Condition condition_of_text(std::string_view path, const YamlNode& text,
                             std::string_view match_type) {
@@ -58,7 +58,7 @@ Condition condition_of_text(std::string_view path, const YamlNode& text,
 
 Condition condition_of_attribute(std::string_view map, const YamlNode& attribute,
                                  std::string_view match_type) {
-  // The Collector's own examples write these two with capitals.
+  // The Collector's own examples capitalise `key` and `value`.
   const YamlNode* key = nullptr;
   const YamlNode* value = nullptr;
   for (const YamlMember& member : attribute.members) {
@@ -181,7 +181,7 @@ void reshape_choice(Settings settings, const FilteredSignal& signal, std::string
     settings.at(signal.theirs).set(fmt::format("{}_expressions", name), YamlNode(*expressions));
     return settings.at(signal.theirs).use_up(name);
   }
-  // The Collector passes over a choice of metrics or logs that names no property.
+  // For metrics and logs, the Collector ignores an `include` or `exclude` without properties.
   if (signal.theirs != "spans" && choice->members.size() == 1 &&
       choice->find("match_type") != nullptr)
     return settings.at(signal.theirs).remove(name);

@@ -6,7 +6,7 @@
 
 namespace alloy::convert::otelcol {
 
-// A choice that has no equivalent stays as it is, for the reader to refuse.
+// An `include` or `exclude` without an equivalent stays as it is, and is refused later.
 void reshape_older_filter(Settings settings);
 
 }  // namespace alloy::convert::otelcol

@@ -15,7 +15,7 @@ struct OlderSettings {
   Section section;
   std::string_view types;
   std::string_view paths;
-  // A star stands for the last key of the older path. Without a place, the setting is left out.
+  // The new path; a star stands for the old path's last key. If empty, the setting is left out.
   std::string_view place = {};
 };
 
@@ -43,7 +43,7 @@ constexpr OlderSettings older_settings[] = {
      "num_workers flush batcher discover include_source_on_error mapping.dedup mapping.dedot "
      "retry.max_requests retry.max_retries retry.retry_on_status logs_dynamic_index "
      "traces_dynamic_index metrics_index metrics_dynamic_index"},
-    // These are current, but only tune what works differently here.
+    // These settings aren't obsolete, but only tune what works differently here.
     {Section::processor, "k8sattributes", "kube_api_qps kube_api_burst"},
     {Section::extension, "filestorage", "max_size"},
     {Section::extension, "healthcheck zpages", server_timeouts},

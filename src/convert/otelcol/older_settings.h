@@ -9,8 +9,8 @@
 
 namespace alloy::convert::otelcol {
 
-// Moves the first to their present place and removes the second, each with a warning. `what` names
-// the component: "exporter/otlp".
+// Moves obsolete settings to their present place and removes meaningless ones, each with a warning.
+// `what` names the component: "exporter/otlp".
 void update_older_settings(const Kind& kind, std::string_view what, YamlNode& settings,
                            Diagnostics& diagnostics);
 

@@ -19,7 +19,7 @@ void refuse(Conversion& result, std::string_view doing, std::string_view why) {
   result.diagnostics.add(Severity::critical, fmt::format("{}: {}", doing, why));
 }
 
-// Returns what `alloy otel` knows of its sources, so that guards follow the same rules here.
+// Describes the input like a source of `alloy otel`, so that guards follow the same rules here.
 MergedSources as_only_source(const Input& input, const YamlNode& marked) {
   MergedSources sources{.former_guards = input.former_guards.value_or(KnownGuards())};
   sources.texts.emplace_back("the file", input.text, ConfigText::Origin::file, marked);

@@ -1,4 +1,4 @@
-// Configurations of an OpenTelemetry Collector.
+// Converts configurations of an OpenTelemetry Collector.
 #pragma once
 
 #include "convert/convert.h"

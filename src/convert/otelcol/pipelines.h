@@ -1,5 +1,5 @@
-// The pipelines of an OpenTelemetry Collector. Those with the same name ("metrics/a" and "logs/a")
-// make a group; each group has components of its own, but for receivers.
+// Reads the pipelines of an OpenTelemetry Collector. Those with the same name ("metrics/a" and
+// "logs/a") form a group. Each group has its own components, except for receivers.
 #pragma once
 
 #include <array>
@@ -33,7 +33,7 @@ struct Pipeline {
 };
 
 struct PipelineGroup {
-  std::string name;  // May be empty.
+  std::string name;  // The name may be empty.
   std::array<Pipeline, signal_names.size()> pipelines;
 
   using Ids = std::vector<std::string> Pipeline::*;
@@ -41,10 +41,10 @@ struct PipelineGroup {
   std::vector<std::string> all(Ids ids) const;
 };
 
-// Sorted by name. Errors: a signal that is unknown, or can't be converted.
+// Returns the groups sorted by name. Fails for a signal that is unknown or can't be converted.
 Result<std::vector<PipelineGroup>> read_pipelines(const YamlNode& pipelines, Wiring wiring);
 
-// "otlp/vendor" is "vendor" of the type "otlp".
+// These split an id: "otlp/vendor" has the type "otlp" and the name "vendor".
 std::string_view type_of(std::string_view id);
 std::string_view name_of(std::string_view id);
 

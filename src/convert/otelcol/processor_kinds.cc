@@ -1,4 +1,4 @@
-// Processors and connectors of an OpenTelemetry Collector.
+// Converts the processors and connectors of an OpenTelemetry Collector.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -44,7 +44,7 @@ void reshape_matcher(Settings matcher) {
 
 void reshape_matching(Settings settings) {
   settings.rename("actions", "action");
-  // Charts switch a section off with null.
+  // Helm charts switch a section off with null.
   for (const std::string_view name : {"include", "exclude"})
     if (const YamlNode* given = settings.find(name); given != nullptr && given->is_null())
       settings.use_up(name);
@@ -70,7 +70,7 @@ void prefer_limit_in_bytes(Settings settings) {
   settings.use_up("spike_limit_percentage");
 }
 
-// Conditions without a context may stand there as they are.
+// The Collector also accepts a flat list of conditions without a context.
 void reshape_filter(Settings settings) {
   for (const std::string_view name : {"trace_conditions", "metric_conditions", "log_conditions"}) {
     YamlNode* conditions = settings.find(name);
@@ -152,7 +152,7 @@ void reshape_detection(Settings settings) {
         std::ranges::find(list->items, name, &YamlNode::text) != list->items.end())
       settings.at(name).set_default("auth_type", "serviceAccount");
   }
-  // Our blocks have the names of Grafana Alloy.
+  // Our blocks use Grafana Alloy's spelling of these attribute names.
   settings.if_given("gcp", [](Settings gcp) {
     gcp.if_given("resource_attributes", [](Settings attributes) {
       for (const std::string_view name : {"name", "region", "zone"})
@@ -185,7 +185,7 @@ void infer_contexts(Settings settings) {
 
 void forget_stale_series(Settings settings) { settings.set_default("max_staleness", "1h"); }
 
-// Ours always decides on whole traces.
+// Our sampler always decides on whole traces, so that strategy needs no setting.
 void accept_usual_strategy(Settings settings) {
   if (settings.node().text_of("sampling_strategy") == "trace-complete")
     settings.use_up("sampling_strategy");

@@ -44,7 +44,7 @@ constexpr Outline writer_outlines[] = {
      "enabled initial_interval max_interval max_elapsed_time multiplier randomization_factor"},
 };
 
-// Only the blocks `collector_rules` do what these say, and Grafana Alloy lacks them.
+// These settings need the block `collector_rules`, which Grafana Alloy lacks.
 constexpr Outline portable_outlines[] = {
     {"", "Config", "*",
      "trim_metric_suffixes scrape_on_shutdown keep_classic_histograms include_metadata_keys"},
@@ -156,8 +156,8 @@ YamlNode exporter_settings(const Substitution& s, const YamlNode& header_of_tena
   return node;
 }
 
-// The converter for Prometheus' own files leaves these out, as that of Grafana Alloy does.
-// Returns the job without them, and without its targets, which may be very many.
+// Adds the settings that both our and Grafana Alloy's converter for Prometheus files leave out.
+// Returns the job without these settings and without its targets, which may be very many.
 YamlNode complete_scrape(const Substitution& s, const YamlNode& whole_job, const YamlNode& global,
                          Component& scrape) {
   YamlNode job{.kind = whole_job.kind, .line = whole_job.line};
@@ -177,7 +177,7 @@ YamlNode complete_scrape(const Substitution& s, const YamlNode& whole_job, const
   const YamlNode& token_tls = member_or_null(member_or_null(job, "oauth2"), "tls_config");
   if (const YamlNode* version = token_tls.find("max_version"))
     s.diagnostics.add_ignored(s.what + ": oauth2.tls_config.max_version", version->line);
-  Settings(job).remove("keep_dropped_targets");  // It only limits a list in Prometheus' pages.
+  Settings(job).remove("keep_dropped_targets");  // Only limits a list in Prometheus' UI.
   return job;
 }
 
@@ -190,12 +190,12 @@ void add_receiver_rules(const Substitution& s, const YamlNode& global) {
   s.read(node);
 }
 
-// Returns a label that `labels` didn't have. It has the job's name as the sources write it.
+// Adds and returns a unique label, made from the job's name as the sources write it.
 std::string add_job_label(const Substitution& s, std::string_view name,
                           std::set<std::string>& labels) {
   std::string written =
       s.references == nullptr ? std::string(name) : s.references->apply_to_setting(name);
-  // One reference may stand for a file with all jobs. Each keeps its id when others come and go.
+  // One reference may expand to all jobs, so a hash keeps each label stable when jobs change.
   if (written != name) written += sha256_hex(name).substr(0, 4);
   std::string label =
       syntax::sanitize_identifier(fmt::format("{}_{}", s.component.arguments.label, written));

@@ -1,4 +1,4 @@
-// Receivers of an OpenTelemetry Collector.
+// Converts the receivers of an OpenTelemetry Collector.
 #include <charconv>
 #include <cstdint>
 #include <string>
@@ -14,8 +14,8 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// "1kb" is 1000 bytes in the Collector and "1 KiB" 1024, in any case. Ours has other spellings, and
-// only binary units, so that the size becomes a number of bytes.
+// In the Collector, "1kb" is 1000 bytes and "1 KiB" 1024, regardless of case. Our units are binary
+// and spelled differently, so the size is converted to a number of bytes.
 void count_bytes(Settings settings, std::string_view name) {
   YamlNode* size = settings.find(name);
   if (size == nullptr || !size->is_scalar()) return;
@@ -122,7 +122,7 @@ void reshape_s3(Settings settings) {
   settings.rename("endtime", "end_time");
 }
 
-// Ours also reads the objects that have no signal in their name.
+// Our receiver also reads objects without a signal in their name, so it needs no such setting.
 void accept_any_name(Settings settings) {
   settings.if_given("s3downloader", [](Settings downloader) {
     constexpr std::string_view name = "file_prefix_include_telemetry_type";
@@ -153,7 +153,7 @@ void reshape_file_behaviors(Settings settings) {
   const std::string_view given = settings.node().text_of("max_log_size_behavior");
   if (given != "split" && given != "truncate" && !has_variable(given))
     settings.remove("max_log_size_behavior");
-  // The component knows no offsets in a file that it decodes, and releases run such settings too.
+  // Offsets are unknown in a file that is decoded. Earlier releases accept this, so it is no error.
   constexpr std::string_view verbatim[] = {"",         "utf-8",     "UTF-8",    "ascii",
                                            "us-ascii", "utf-8-raw", "utf8-raw", "nop"};
   if (!contains(verbatim, settings.node().text_of("encoding")))
@@ -189,7 +189,7 @@ void reshape_redis(Settings settings) {
   settings.if_given("tls", [](Settings tls) { tls.set_default("insecure", "true"); });
 }
 
-// The same is true of this default.
+// The Collector's default for insecure_skip_verify stays when other TLS settings are given.
 void reshape_postgresql(Settings settings) {
   settings.if_given("tls", [](Settings tls) { tls.set_default("insecure_skip_verify", "true"); });
 }

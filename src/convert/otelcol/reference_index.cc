@@ -8,7 +8,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// The pages also choose by some of these words what they draw.
+// The web UI also relies on some of these words to decide what it draws.
 constexpr std::string_view common_words[] = {
     "true",      "false",     "null",    "debug",  "info",    "warn",    "warning", "error",
     "up",        "down",      "logs",    "traces", "metrics", "healthy", "unknown", "exited",
@@ -64,8 +64,8 @@ void ReferenceIndex::add(std::string value, std::string reference) {
   references_.insert_or_assign(std::move(value), std::move(reference));
 }
 
-// A value with which the text begins is also the beginning of every value between the two in the
-// sorted order. So each look-up either finds one, or shows how long one can be at most.
+// If a value is a prefix of the text, it is a prefix of every value that sorts between the two. So
+// each lookup either finds a match, or lowers the maximum length of a match.
 auto ReferenceIndex::longest_at(std::string_view text, bool begins_word, Spared spared) const
     -> References::const_iterator {
   if (!first_bytes_.test(static_cast<unsigned char>(text.front()))) return references_.end();

@@ -1,5 +1,5 @@
 // Finds the values of references such as "${env:KEY}" in texts, and puts the references back.
-// Components get plain strings and write them into messages, so nothing else can tell them there.
+// Components get plain strings and write them into messages, so only a search can find them there.
 #pragma once
 
 #include <bitset>
@@ -12,8 +12,8 @@ namespace alloy::convert::otelcol {
 // A shorter value may be part of any word by chance, so it only counts as a word of its own.
 inline constexpr size_t distinct_bytes_min = 8;
 
-// Tells whether the program's own texts have this word all over, as they have "0", "5s", truth
-// values and levels of the log. A reference in each such place would give the value away.
+// Tells whether the program's own output often has this word, such as "0", "5s", a boolean or a log
+// level. Showing a reference in each such place would reveal its value.
 bool is_common_word(std::string_view value);
 
 // Tells whether a key is spelled like a setting, or like the id of a component. Pages and messages
@@ -22,7 +22,7 @@ bool may_name_setting(std::string_view key);
 
 class ReferenceIndex {
  public:
-  // The last reference for a value stays.
+  // If several references have the same value, the last one wins.
   void add(std::string value, std::string reference);
 
   bool has(std::string_view value) const { return references_.contains(value); }
@@ -31,9 +31,9 @@ class ReferenceIndex {
 
   // Replaces each value that the text has, except for common words. The longest one wins.
   std::string apply(std::string_view text) const { return replace(text, Spared::common_words); }
-  // The same for the text of a setting, which may be a common word as a whole.
+  // Like apply(), but also replaces a common word that is the setting's whole text.
   std::string apply_to_setting(std::string_view text) const;
-  // The same for a sentence of the program, which may have any short word by chance.
+  // Like apply(), but spares all short words, since a message may contain them by chance.
   std::string apply_to_sentence(std::string_view text) const {
     return replace(text, Spared::short_words);
   }

@@ -80,7 +80,7 @@ class ResourceAction {
 
   std::string text(std::string_view key) { return quoted(action_.text_of(key)); }
 
-  // A text with variables leaves a hole, which add() turns into a verb with its argument's index.
+  // A text with variables becomes a placeholder, which add() turns into an indexed format verb.
   std::string quoted(std::string_view text) {
     if (!has_variable(text)) return quote(text);
     variables_.push_back(variable_expression(text, ValueType::string));
@@ -118,7 +118,7 @@ class ResourceAction {
     return text.contains('`') ? quote(text) : fmt::format("`{}`", text);
   }
 
-  static constexpr char hole = '\x01';  // quote() escapes it in all other texts.
+  static constexpr char hole = '\x01';  // quote() escapes this byte in all other texts.
 
   const YamlNode& action_;
   std::vector<std::string> variables_;

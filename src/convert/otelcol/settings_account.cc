@@ -5,7 +5,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// No source has this many lines, so settings of other components can be told from numbered ones.
+// Synthetic line numbers begin here. No source is this long, so they can't collide with real lines.
 constexpr size_t first_number = size_t{1} << 40;
 
 struct RestReport {

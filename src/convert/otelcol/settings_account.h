@@ -19,7 +19,7 @@ class SettingsAccount {
 
   // Returns the settings to convert, which have numbers instead of their lines.
   const YamlNode& numbered() const { return settings_; }
-  // Returns the line for such a number. A line stays as it is.
+  // Maps a synthetic line number back to the real line. A real line is returned unchanged.
   size_t line_of(size_t number) const;
   // Warns of each value that is neither used nor the subject of a message. A message about a map or
   // a list covers all of it, but one about the whole component covers nothing.

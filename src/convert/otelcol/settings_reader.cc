@@ -17,7 +17,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// Types that a text with variables may stand for: it becomes an expression when all is written.
+// Tells whether the type accepts a text with variables, which later becomes an expression.
 bool is_text(const MemberType& type) {
   return type.kind == MemberKind::string || type.kind == MemberKind::secret ||
          type.kind == MemberKind::optional_secret || type.kind == MemberKind::any;
@@ -28,7 +28,7 @@ bool is_joined_list(const YamlNode& node, const MemberType& type) {
   return node.is_scalar() && type.kind == MemberKind::list && is_text(*type.element);
 }
 
-// To the Collector, a bare number is one of nanoseconds.
+// The Collector reads a duration without a unit as nanoseconds.
 YamlNode with_nanoseconds(YamlNode durations) {
   if (durations.is_scalar() && durations.tag.empty() && parse_integer(durations.text))
     durations.text += "ns";
@@ -85,23 +85,23 @@ void SettingsReader::read(const YamlNode& map, const Schema& schema, Draft& into
 
 void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
                                  Draft& into) const {
-  if (member.key.empty()) {  // The name of a block.
+  if (member.key.empty()) {  // An empty key holds the block's label.
     into.label = member.value.text;
     note_use(member.value, used_);
     return;
   }
   FoundField found = find_field(schema, nullptr, member.key);
-  // Prometheus' name for a certificate that stands there.
+  // Prometheus' name for an inline certificate lacks the suffix "_pem".
   if (!found) found = find_field(schema, nullptr, fmt::format("{}_pem", member.key));
   if (!found && member.key == "server_name_override")
     found = find_field(schema, nullptr, "server_name");
   if (!found) return report_missing(member);
   const Field& field = *found.field;
-  // Grafana Alloy lacks it, and has to run a result with this wiring.
+  // Grafana Alloy lacks the field, and must be able to run a result with this wiring.
   if (field.is_ours && wiring_ == Wiring::by_name &&
       find_missing_setting(component_, member.key).fate == MissingSetting::Fate::left_out)
     return report_missing(member);
-  // Configurations with mistakes in these run with releases that leave them out.
+  // Errors in these settings are tolerated, because earlier releases ignored the settings.
   const bool was_left_out = member.key == "response_headers" || member.key == "user_agent" ||
                             member.key == "include_file_record_offset" ||
                             (member.key == "cors" && !component_.starts_with("receiver/"));
@@ -167,7 +167,7 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
                                                       component_, first_word));
     return into.set(field.name, Expression{handler});
   }
-  // A reference has left both its text and what that means in YAML.
+  // A referenced value has both its raw text and its YAML meaning; text fields get the raw text.
   if (!referenced_text(node).empty() && is_text(type) && type.kind != MemberKind::any)
     return into.set(field.name, Value::string(std::string(referenced_text(node))));
   if (type.kind == MemberKind::map && is_text(*type.element) &&
@@ -195,7 +195,7 @@ void SettingsReader::read_attribute(const YamlMember& member, const Field& field
   into.set(field.name, std::move(value));
 }
 
-// Only a literal is a choice, so what a reference has left empty must not become one.
+// Only an empty literal turns a guard off on purpose, so an empty reference must not become one.
 void SettingsReader::read_empty_guard(const YamlMember& member, const Field& field,
                                       Draft& into) const {
   const bool is_choice =
@@ -207,7 +207,7 @@ void SettingsReader::read_empty_guard(const YamlMember& member, const Field& fie
     return reader_.mistake(member.line,
                            fmt::format("{}: {} names no authenticator", component_, field.name));
   }
-  // A conversion has no use for it, but a running program has to warn.
+  // A printed conversion omits the null, but a running program needs it in order to warn.
   if (wiring_ == Wiring::as_collector) into.set(field.name, Expression{"null"});
 }
 

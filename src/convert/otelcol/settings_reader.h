@@ -23,7 +23,7 @@ YamlNode split_at_commas(const YamlNode& text);
 // text such as "[abc]".
 YamlNode as_map_of_texts(const YamlNode& node);
 
-// Reads what has been put into shape. Errors go to the reader, with the component's name.
+// Reads reshaped settings into a draft. Errors go to the reader, with the component's name.
 class SettingsReader {
  public:
   // Settings that the Collector knows and we don't are warnings. With the Collector's own wiring,

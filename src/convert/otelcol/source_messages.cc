@@ -10,8 +10,8 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// These phrases report what a reference has left empty or wrong, so its value often has one of
-// their words. A reference in such a place would garble the phrase, and give the value away.
+// These phrases report empty or wrong references, whose value is often one of the phrase's words.
+// Masking that word would garble the phrase and reveal the value.
 constexpr std::string_view own_phrases[] = {"auth names no authenticator",
                                             "names no authenticator",
                                             "the extension",
@@ -32,7 +32,7 @@ bool is_open_class_of(std::string value, std::string quoted) {
     return bracket != value.npos && value.size() - bracket >= end_bytes_min &&
            quoted.starts_with(std::string_view(value).substr(bracket));
   };
-  // The class may have a closing bracket of its own, as in "[]a".
+  // A regex character class may contain a closing bracket, as in "[]a".
   return quotes_from(value.find('[', value.rfind(']') + 1)) ||
          quotes_from(value.find(quoted.substr(0, distinct_bytes_min)));
 }
@@ -92,7 +92,7 @@ void MergedSources::forget_values_in(std::string_view shown) {
   hidden.remove_values_in(shown);
   std::erase_if(replacements, [&](const auto& each) { return !hidden.has(each.value); });
   references = pieces = {};
-  // The longest match wins, so a phrase hides its words, but no value that has it.
+  // The longest match wins, so a phrase protects its own words, but not a value that contains it.
   for (const std::string_view phrase : own_phrases)
     for (ReferenceIndex* index : {&references, &pieces})
       index->add(std::string(phrase), std::string(phrase));

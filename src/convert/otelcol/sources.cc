@@ -18,7 +18,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// Returns "env" of "env:NAME". A single letter is a drive of Windows to the Collector.
+// Returns "env" for "env:NAME". The Collector takes a single letter for a Windows drive.
 std::string_view scheme_of(std::string_view location) {
   const size_t end = location.find_first_not_of(
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+.-");
@@ -120,8 +120,8 @@ std::vector<YamlMember> with_joined_paths(std::vector<YamlMember> members) {
   return joined;
 }
 
-// Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a". A
-// reference keeps them until it is read, since the map that it stands for may have a guard.
+// Adds the members of `later` to the map. The key "a::b" means the key "b" in the map "a". An
+// unread reference stores them for later, since the map that it stands for may have a guard.
 Result<> merge_maps(YamlNode& map, YamlNode later, size_t depth = 0) {
   constexpr size_t depth_max = 100;
   if (depth > depth_max) return fail("the maps are nested too deeply");
@@ -193,7 +193,7 @@ class References {
       if (replaced || !is_extended || has_too_many_) {
         report(replaced, line);
       } else {
-        // The Collector never reads a reference that has later settings, so it would start.
+        // Only a warning: the Collector never reads a reference that later settings extend.
         diagnostics_.add(Severity::warning, replaced.error().message(), line);
         node.text.clear();
       }
@@ -247,7 +247,8 @@ class References {
       added.place = path_;
       added.line = line;
     }
-    // An empty default is a text. Only a processor's `value` tells that from no value.
+    // An empty default is an empty string, which differs from no value only in a processor's
+    // `value`.
     const bool is_empty_text = text.empty() && node.text.ends_with(":-}") && !path_.empty() &&
                                path_.front() == "processors" && path_.back() == "value";
     const bool is_text = is_empty_text || !parsed ||
@@ -255,7 +256,7 @@ class References {
                          (parsed->is_scalar() && is_string(*parsed));
     node = is_text ? YamlNode{.kind = YamlNode::Kind::scalar, .text = text, .tag = "!"}
                    : *std::move(parsed);
-    // A password may look like a list or a map. A setting that takes a text finds it here.
+    // A password may look like a list or a map, so the raw text is kept for string settings.
     if (node.is_list() || node.is_map()) node.text = text;
     const bool has_more_text = node.is_scalar() && !is_text && node.text != trim(text);
     renumber(node, [line](size_t) { return line; });
@@ -350,7 +351,7 @@ class References {
                      line);
   }
 
-  // Adds one replacement as the last one.
+  // Resolves a reference, and appends one entry to the list of replacements.
   Result<std::string> look_up(std::string_view reference, size_t line, size_t depth) {
     has_too_many_ = depth >= depth_max || (depth > 0 && ++count_ > count_max) || bytes_ > bytes_max;
     if (has_too_many_) return fail("there are too many references within references");

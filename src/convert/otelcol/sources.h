@@ -45,9 +45,9 @@ class SourceLines {
 
 // A value has this tag if it is empty because its references are.
 inline constexpr std::string_view empty_reference_tag = "!empty-reference";
-// An empty setting inside what a reference stands for has this one. Its file may be half written.
+// The tag of an empty setting inside a reference's value, whose file may be half written.
 inline constexpr std::string_view referenced_null_tag = "!referenced-null";
-// A map has this one if a later source has put it over an empty reference.
+// The tag of a map that a later source has put over an empty reference.
 inline constexpr std::string_view lost_base_tag = "!lost-base";
 
 // A reference may stand for a text that means something else in YAML, such as "[a]" or "12 #3".
@@ -59,26 +59,26 @@ inline std::string_view referenced_text(const YamlNode& node) {
 
 // A reference, or a whole setting with references in it, and what it stands for.
 struct Replacement {
-  std::string reference;  // "${env:TOKEN}"
+  std::string reference;  // As written, such as "${env:TOKEN}".
   std::string value;
   size_t line = 0;
-  bool is_piece = false;  // The value is only what stands between two signs of another one.
+  bool is_piece = false;  // The value is only a piece of another, between punctuation.
 };
 
 struct MergedSources {
   YamlNode root;
   SourceLines lines;
-  Diagnostics diagnostics;  // They say which references couldn't be replaced.
+  Diagnostics diagnostics;  // The references that couldn't be replaced.
   std::vector<Replacement> replacements;
-  ReferenceIndex references;  // It has the replacements, except for pieces.
+  ReferenceIndex references;  // Indexes the replacements, except for pieces.
   ReferenceIndex pieces;
-  std::string shown_texts;  // All that forget_values_in() has got.
+  std::string shown_texts;  // All texts passed to forget_values_in().
   bool has_empty_source = false;
-  std::vector<ConfigText> texts;  // These are the sources and the referenced files.
-  // It has the guards that a later source has erased. The caller adds those of the last load.
+  std::vector<ConfigText> texts;  // The sources and the referenced files.
+  // The guards that a later source has erased. The caller adds those of the last load.
   KnownGuards former_guards;
   HollowLines hollow_lines;
-  std::string wal_directory;  // The program takes this setting of an exporter out of the tree.
+  std::string wal_directory;  // An exporter's WAL folder, taken out of the tree.
 
   // Takes away the replacements whose value this text has, because that text is shown anyway.
   void forget_values_in(std::string_view shown);

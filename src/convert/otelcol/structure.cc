@@ -94,8 +94,8 @@ void normalise_ids(Settings map, Section section, Diagnostics& diagnostics) {
   std::erase_if(ids->items, [&](const YamlNode& id) { return !seen.insert(id.text).second; });
 }
 
-// In a list, an extension that can't run is an error. In a text it is left out, since files with
-// such a text have run while it was ignored.
+// An extension that can't run is an error if `extensions` is a list. If it is a string, the
+// extension is left out, because earlier releases ignored the string and ran such files.
 void normalise_extensions(const YamlNode& root, Settings service, Diagnostics& diagnostics) {
   const bool is_text = !service.node().text_of("extensions").empty();
   normalise_ids(service, Section::extension, diagnostics);
@@ -111,7 +111,7 @@ void normalise_extensions(const YamlNode& root, Settings service, Diagnostics& d
   });
 }
 
-// If nothing else were left, the pipelines stay and are refused.
+// If there are only profile pipelines, they stay and are refused later.
 void leave_out_profiles(YamlNode& pipelines, Diagnostics& diagnostics) {
   const auto is_of_profiles = [](const YamlMember& each) {
     return type_of(each.key) == "profiles";

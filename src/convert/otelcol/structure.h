@@ -14,7 +14,7 @@
 namespace alloy::convert::otelcol {
 
 struct StructureError {
-  size_t line = 0;  // It is 0 for something that is missing.
+  size_t line = 0;  // 0 for something that is missing.
   std::string message;
   std::string advice = {};
 };
@@ -30,7 +30,7 @@ void normalise_service(YamlNode& root, Diagnostics& diagnostics);
 
 // Returns the sections that the Collector doesn't have, and the types that this program doesn't.
 std::vector<StructureError> find_unknown_parts(const YamlNode& root, Wiring wiring);
-// Returns the same as lines of text, each with a line break before it.
+// Returns the errors of find_unknown_parts() as text, each with a line break before it.
 std::string find_unknown(const YamlNode& root, Wiring wiring);
 
 // Returns the first thing that `service` lacks, or names although it isn't configured.

@@ -55,13 +55,13 @@ void reshape_writer_tls(Settings tls) {
   for (const std::string_view name : {"min_version", "max_version"})
     if (YamlNode* version = tls.find(name); version != nullptr && version->text.starts_with("1."))
       version->text.replace(0, 2, "TLS1");
-  // These two only stay where they make a difference, since not every writer has them.
+  // max_version and the system CA pool only stay if they matter, since not every writer has them.
   if (tls.node().text_of("max_version") == "TLS13") tls.use_up("max_version");
   constexpr std::string_view pool = "include_system_ca_certs_pool";
   if (!tls.node().is_true(pool) || !(tls.has("ca_file") || tls.has("ca_pem"))) tls.use_up(pool);
 }
 
-// The Collector's clients do that by default, and Prometheus' only on request.
+// The Collector's clients use the environment's proxy by default, and Prometheus' only on request.
 void use_proxy_of_environment(Settings client) {
   if (client.node().text_of("proxy_url").empty())
     client.set("proxy_from_environment", text_node("true"));
@@ -82,7 +82,7 @@ void add_collector_rules(const YamlNode& retry, Settings endpoint) {
     }
   });
   if (YamlNode* curves = rules.find("curve_preferences")) {
-    // OpenSSL 3.0 lacks this one, and a server can choose another.
+    // OpenSSL 3.0 lacks X25519MLKEM768, and a server can choose another curve.
     if (curves->items.size() > 1)
       std::erase_if(curves->items, [](const auto& each) { return each.text == "X25519MLKEM768"; });
     for (YamlNode& curve : curves->items)
@@ -105,8 +105,8 @@ void add_role(const Substitution& s, const YamlNode& role, Settings sigv4) {
   copy_setting(role, "external_id", sigv4, "external_id");
   for (const std::string_view name : {"session_name", "sts_region", "web_identity_token_file"}) {
     if (role.text_of(name).empty()) continue;
-    // Grafana Alloy's writer has none of these, and ours only takes a second region beside a first
-    // one.
+    // Grafana Alloy's writer has none of these settings, and ours only takes sts_region with a
+    // region.
     const bool has_region = !sigv4.node().text_of("region").empty();
     if (s.wiring == Wiring::as_collector && (name != "sts_region" || has_region)) {
       copy_setting(role, name, sigv4, name);

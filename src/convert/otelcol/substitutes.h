@@ -1,4 +1,4 @@
-// Components of a Collector whose job takes other components here, or several.
+// Converts Collector components that are replaced by one or more different components here.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@ namespace alloy::convert::otelcol {
 struct Substitution {
   const YamlNode& settings;
   const YamlNode& root;  // The whole configuration.
-  std::string what;      // "receiver/prometheus"
+  std::string what;      // The name for messages: "receiver/prometheus".
   Catalogue catalogue;
   SourceReader& reader;
   Diagnostics& diagnostics;
@@ -26,15 +26,15 @@ struct Substitution {
   Wiring wiring;
   // Lets an `output` block of a connector lead to the pipelines with these ids.
   std::function<void(std::span<const YamlNode> pipelines, Draft& output)> connect;
-  // Reads settings that have the shape of the component's arguments into these.
+  // Reads a map that has the shape of the component's arguments into those arguments.
   std::function<void(const YamlNode& map)> read;
   // Returns the expression for the handler of an authenticator, or "" if it isn't in use.
   std::function<std::string(std::string_view id)> find_handler;
-  // An id is shown everywhere, so a setting only becomes part of one through these. May be null.
+  // Masks referenced values before they become part of an id, which is public. May be null.
   const ReferenceIndex* references;
-  UsedLines* used;  // May be null.
+  UsedLines* used;  // Collects the used settings. May be null.
 
-  // Returns the value, or a null one, for a builder that keeps its meaning without copying it.
+  // Returns the value (or a null node) and marks it as used, for a builder that doesn't copy it.
   const YamlNode& use(const YamlNode& map, std::string_view key) const;
   void check(std::span<const Outline> outlines) const {
     check_outlines(settings, outlines, Purpose::text, reader, diagnostics);
@@ -47,7 +47,7 @@ struct Substitution {
 
 const YamlNode& member_or_null(const YamlNode& map, std::string_view key);
 YamlNode list_node(std::initializer_list<std::string_view> texts, size_t line);
-// Replaces a member with the same key. Unlike Settings::set(), it keeps the line of the new one.
+// Adds or replaces a member. Unlike Settings::set(), it keeps the new member's line number.
 void add_member(Settings map, YamlMember member);
 // Copies the setting if it is given.
 void copy_setting(const YamlNode& from, std::string_view name, Settings into,

@@ -45,7 +45,7 @@ std::set<std::string_view> signals_at(const YamlNode& root, Section place, std::
   return signals;
 }
 
-// Our exporter wants a URL for every signal, so those that never reach it get that of another one.
+// Our exporter needs a URL for every signal, so unused signals get the URL of a used one.
 void complete_endpoints(const YamlNode& root, YamlMember& exporter) {
   const auto used = signals_at(root, Section::exporter, exporter.key);
   if (used.empty() || !exporter.value.text_of("endpoint").empty()) return;
@@ -55,7 +55,7 @@ void complete_endpoints(const YamlNode& root, YamlMember& exporter) {
       Settings(exporter.value).set_default(fmt::format("{}_endpoint", signal), url);
 }
 
-// Only clients of HTTP have these two.
+// Only HTTP clients support the framed formats of lz4 and Snappy.
 void rename_framed_compression(Settings client) {
   YamlNode* const name = client.find("compression");
   if (name != nullptr && name->text == "lz4") name->text = "lz4-framed";
@@ -75,7 +75,7 @@ void print_real_lines(const YamlNode& root, YamlNode& debug) {
     return;
   YamlNode paths = member_or_null(logs, "output_paths");
   if (paths.items.empty()) paths = list_node({"stderr"}, debug.line);
-  // Only the log writes to its files, since the exporter would fail if one were unusable.
+  // Files are left to the program's log, since the exporter would fail if one were unusable.
   for (const YamlNode& path : paths.items)
     if (path.text != "stderr" && path.text != "stdout") return;
   Settings(debug).set("use_internal_logger", text_node("false"));
@@ -89,7 +89,7 @@ bool lacks_port(std::string_view endpoint) {
          colon + 1 == endpoint.size() || endpoint[colon + 1] == '/';
 }
 
-// The Collector refuses all of these, but files that have them have run here.
+// The Collector refuses these mistakes, but earlier releases ran files that have them.
 void report_useless(YamlNode& root, Diagnostics& diagnostics) {
   const auto report = [&](Section section, const YamlMember& each, std::string_view problem,
                           bool can_deliver) {

@@ -13,7 +13,7 @@ namespace alloy::convert::otelcol {
 
 struct FeatureGate {
   std::string_view id;
-  bool is_on = false;  // This is its default in the Collector 0.158.
+  bool is_on = false;  // The gate's default in the Collector 0.158.
   std::string_view description;
 };
 

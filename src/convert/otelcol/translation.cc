@@ -133,7 +133,7 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
   for (const Component& component : components) ids += component.id() + '\n';
   sources_.forget_values_in(ids);
   guards_ = shut_where_guards_are_missing(components, origins_, catalogue, sources_);
-  sources_.texts.clear();  // Their trees are large, and the translation is kept for its messages.
+  sources_.texts.clear();  // The parsed texts are large, and this object is kept for its messages.
   Conversion written;
   finish(std::move(components), catalogue, written);
   text_ = with_variables(written.text);

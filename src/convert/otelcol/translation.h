@@ -1,5 +1,5 @@
-// A Collector's configuration as one of ours that behaves like the Collector, for `alloy otel`.
-// Its user never sees our text, so everything that is wrong is reported at its line in the YAML.
+// Translates a Collector's configuration to one of ours that behaves the same, for `alloy otel`.
+// The user never sees our text, so every error is reported at its line in the YAML.
 #pragma once
 
 #include <string>

@@ -55,7 +55,7 @@ void add_parts_of_address(std::string_view address, const Replacement& whole,
   if (const size_t scheme = address.find("://"); scheme != std::string_view::npos)
     address.remove_prefix(scheme + 3);
   else if (const auto host = address.substr(0, address.find(':')); ascii::lower(host) != host)
-    add(ascii::lower(host));  // It passes for a scheme.
+    add(ascii::lower(host));  // A parser may take the host for a scheme, and lowercase it.
   if (const size_t at = address.rfind('@'); at != std::string_view::npos) {
     add(address.substr(0, at), "", "@");
     add(address.substr(0, address.find_first_of(":@")), "//", ":");
@@ -67,13 +67,13 @@ void add_parts_of_address(std::string_view address, const Replacement& whole,
   const std::string_view port = host_and_port.substr(colon + 1);
   if (address != host_and_port) add(address.substr(colon + 1));
   if (const auto number = parse_integer(port); !number || *number > UINT16_MAX) return add(port);
-  // Other servers have the same port, so it only counts within a sentence.
+  // Other servers have the same port, so it is only masked with the punctuation around it.
   add(port, ":", ":");
   add(port, ":", " ");
 }
 
-// A parser may cut a password at any sign, and quote a piece. Pieces that could be words of the
-// program stay, unless an "@" before them lets them pass for a host.
+// A parser may split a password at any punctuation and quote a piece. Pieces that could be words of
+// the program aren't masked, unless they follow an "@" and so look like a host.
 std::vector<std::string> pieces_of_password(std::string_view value) {
   constexpr size_t piece_bytes_min = 6;
   std::vector<std::string> pieces;
@@ -146,7 +146,7 @@ void add_elements_and_hosts(std::vector<Replacement>& replacements) {
         parts.push_back({reference, std::move(folder), line});
     }
   }
-  // Later ones win, and a whole value says more than a part of another.
+  // Parts go first, since later replacements win and a whole value is the better match.
   replacements.insert(replacements.begin(), parts.begin(), parts.end());
 }
 

@@ -64,7 +64,7 @@ void check(const YamlNode& root, const YamlNode& global, Purpose purpose,
   unsupported("tracing");
   check_remote_writes(root.find("remote_write"), diagnostics);
   unsupported("remote_read");
-  // Files with more scrape configs would be missed.
+  // Ignoring this setting would silently lose the scrape configs in those files.
   unsupported("scrape_config_files");
   for (std::string_view name : {"runtime", "otlp"})
     if (const YamlNode* given = root.find(name); is_given(given))

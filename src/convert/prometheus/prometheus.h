@@ -1,4 +1,4 @@
-// Configurations of Prometheus.
+// Converts configurations of Prometheus.
 #pragma once
 
 #include "convert/convert.h"

@@ -1,4 +1,4 @@
-// remote_write configs of Prometheus as one prometheus.remote_write.
+// Converts the remote_write configs of Prometheus to one prometheus.remote_write.
 #pragma once
 
 #include "convert/diagnostics.h"

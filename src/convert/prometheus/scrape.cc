@@ -126,7 +126,7 @@ void inherit(const ScrapeInput& input, const SourceMap& source, SourceReader& re
   }
 }
 
-// The targets, rewritten by relabel_configs if there are any.
+// Returns the targets, rewritten by relabel_configs if there are any.
 Expression convert_targets(const ScrapeInput& input, SourceReader& reader, Blocks& blocks) {
   TargetList targets;
   if (!input.targets.empty()) targets.add(input.targets);

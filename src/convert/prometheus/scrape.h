@@ -1,5 +1,5 @@
-// Scrape configs of Prometheus as prometheus.scrape with the discovery and relabel components
-// around it.
+// Converts Prometheus scrape configs to prometheus.scrape, with its discovery and relabel
+// components.
 #pragma once
 
 #include <string>
@@ -37,7 +37,7 @@ struct ScrapeInput {
   std::string label;
   // The destination of the metrics: "prometheus.remote_write.default.receiver".
   std::string receiver;
-  std::string targets = {};  // An expression of those that don't come from the config.
+  std::string targets = {};  // An expression for targets from outside the config.
   Catalogue catalogue;
   Purpose purpose = Purpose::text;
   // The rules go into the block `collector_rules` instead of components of their own.

@@ -15,15 +15,15 @@ namespace {
 
 constexpr std::string_view suffix = "_sd_configs";
 
-// Something that a mapping by names can't say.
+// Converts the settings that need more than a new name.
 using Adapt = void (*)(const YamlNode& config, SourceReader& reader, Draft& into);
 
-// Grafana Alloy's converter knows fewer of them than its components do. Its text is the same as
-// ours; what runs at once does with all that we have.
+// Grafana Alloy's converter supports fewer discoveries than its components do. Printed text matches
+// that converter, while a configuration that runs directly may use all of ours.
 enum class Support : unsigned char { always, when_run, none };
 
 struct Mechanism {
-  std::string_view name;  // "consul", of consul_sd_configs and discovery.consul
+  std::string_view name;  // Such as "consul" for consul_sd_configs and discovery.consul.
   std::string_view type;  // The type of its settings, for errors.
   std::vector<Rename> renames = {};
   Adapt adapt = nullptr;
@@ -37,7 +37,7 @@ void move_attribute(Draft& from, std::string_view name, Draft& into) {
   if (Value value = from.value(name); !value.is_null()) into.set(name, value);
 }
 
-// The block of the one way to authenticate that was chosen.
+// Writes the block for the chosen authentication method.
 void adapt_azure(const YamlNode& config, SourceReader& reader, Draft& into) {
   const std::string_view method = config.text_of("authentication_method");
   Draft identity;
@@ -60,7 +60,7 @@ void adapt_azure(const YamlNode& config, SourceReader& reader, Draft& into) {
   }
 }
 
-// Prometheus takes the older two for basic authentication.
+// Prometheus uses the older `username` and `password` for basic authentication.
 void adapt_consul(const YamlNode&, SourceReader&, Draft& into) {
   const Value user = into.value("username");
   const Value password = into.value("password");
@@ -81,7 +81,7 @@ void adapt_filters(const YamlNode& config, SourceReader& reader, Draft& into) {
   }
 }
 
-// Alloy knows no defaults of this component when it writes: whatever is not nothing is written.
+// Grafana Alloy's converter knows no defaults for this component, so it writes all nonzero values.
 void adapt_http(const YamlNode&, SourceReader&, Draft& into) {
   for (std::string_view name : {"follow_redirects", "enable_http2"}) {
     const Value given = into.value(name);
@@ -98,7 +98,7 @@ void adapt_kubernetes(const YamlNode&, SourceReader&, Draft& into) {
     if (into.has(name)) into.block(name).is_kept = false;
 }
 
-// Prometheus takes a token for a way to authorize, which Grafana Alloy's converter refuses.
+// Prometheus accepts the token in `authorization`, which Grafana Alloy's converter refuses.
 void adapt_digitalocean(const YamlNode& config, SourceReader&, Draft& into) {
   const YamlNode* authorization = config.find("authorization");
   if (authorization == nullptr) return;
@@ -108,7 +108,7 @@ void adapt_digitalocean(const YamlNode& config, SourceReader&, Draft& into) {
       into.set(ours, Value::string(std::string(text)));
 }
 
-// Its interval is another one with us.
+// Our default for refresh_interval differs from that of Prometheus.
 void adapt_kuma(const YamlNode&, SourceReader&, Draft& into) {
   if (!into.has("refresh_interval")) into.set("refresh_interval", Value::string("15s"));
 }

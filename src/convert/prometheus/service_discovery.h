@@ -1,4 +1,4 @@
-// Service discoveries of Prometheus (*_sd_configs) as discovery components.
+// Converts the service discoveries of Prometheus (*_sd_configs) to discovery components.
 #pragma once
 
 #include <map>
@@ -15,8 +15,8 @@ namespace alloy::convert::prometheus {
 // can't be converted.
 bool is_service_discovery(std::string_view field);
 
-// Makes a component for each service discovery of the scrape config, in the order of their names,
-// and adds their targets. Those that have no component of ours are left out: see below.
+// Makes a component for each service discovery of the scrape config, sorted by name, and adds their
+// targets. Discoveries without a component of ours are left out and reported separately.
 struct DiscoveryInput {
   const YamlNode& scrape_config;
   std::string_view label;
@@ -25,7 +25,7 @@ struct DiscoveryInput {
 };
 void convert_service_discovery(const DiscoveryInput& input, SourceReader& reader,
                                std::vector<Component>& components, TargetList& targets);
-// Says what can't be converted.
+// Reports the service discoveries that can't be converted.
 void check_service_discovery(const YamlNode& scrape_config, Purpose purpose,
                              Diagnostics& diagnostics);
 

@@ -34,7 +34,7 @@ Component convert_client(const YamlNode& client, std::string label, Catalogue ca
   reader.read(client, {"client.raw", &endpoint_schema, client_names}, endpoint);
   if (const YamlNode* backoff = client.find("backoff_config"))
     reader.read(*backoff, {"backoff.Config", &endpoint_schema, backoff_names}, endpoint);
-  // Ten is the default of both programs, so it doesn't have to be written.
+  // Both programs retry ten times by default, so that value needn't be written.
   if (equal(endpoint.value("max_backoff_retries"), Value::integer(10)))
     endpoint.remove("max_backoff_retries");
   if (const auto size = client.text_of("batchsize"); !size.empty())

@@ -1,4 +1,4 @@
-// Clients of Promtail as loki.write.
+// Converts the clients of Promtail to loki.write.
 #pragma once
 
 #include "convert/pipeline.h"

@@ -52,7 +52,7 @@ constexpr Outline own_outlines[] = {
      "cert key client_ca cert_file key_file client_auth_type client_ca_file"},
 };
 
-// An empty map for what is not there.
+// Returns the member with this name, or an empty node if it is missing.
 const YamlNode& part(const YamlNode& root, std::string_view name) {
   static const YamlNode none;
   const YamlNode* found = root.find(name);
@@ -117,7 +117,7 @@ std::vector<Component> convert_clients(const Part& part_of, SourceReader& reader
   std::vector<YamlNode> configs;
   for (const YamlNode& client : reader.items(root.find("clients"), "client.Config"))
     configs.push_back(client);
-  // The older way to have one.
+  // `client` is the older way to configure a single client.
   if (const YamlNode& single = part(root, "client"); !single.text_of("url").empty())
     configs.push_back(single);
   const std::string_view streams = part(root, "limits_config").text_of("max_streams");

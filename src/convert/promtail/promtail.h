@@ -1,4 +1,4 @@
-// Configurations of Promtail.
+// Converts configurations of Promtail.
 #pragma once
 
 #include <string>
@@ -11,11 +11,11 @@ namespace alloy::convert::promtail {
 
 Conversion convert(const Input& input);
 
-// The same for a part of another configuration: adds its components, with the prefix in front of
-// their labels. Errors go to the reader.
+// A Promtail configuration inside another one. convert_part() adds its components, with `label` in
+// front of their labels. Errors go to the reader.
 struct Part {
   const YamlNode& root;
-  std::string label;  // "logs_shop"
+  std::string label;  // The labels' prefix, such as "logs_shop".
   Catalogue catalogue;
   Purpose purpose = Purpose::text;
 };

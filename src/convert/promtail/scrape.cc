@@ -14,7 +14,7 @@
 namespace alloy::convert::promtail {
 namespace {
 
-// Converts one scrape config. What several of its components need is made when the first asks.
+// Converts one scrape config. Components that several sources share are created on first use.
 class ScrapeConverter {
  public:
   ScrapeConverter(const YamlNode& config, const Shared& shared, SourceReader& reader,
@@ -175,13 +175,13 @@ class ScrapeConverter {
     components_.push_back(std::move(relabel));
   }
 
-  // The rules as an argument of a source.
+  // Returns the expression for a source's argument relabel_rules.
   Expression rules() {
     relabel_targets();
     return {has_rules() ? fmt::format("discovery.relabel.{}.rules", label_) : "null"};
   }
 
-  // The receivers behind a loki.relabel with the rules.
+  // Returns the receivers, with a loki.relabel in front of them if there are rules.
   std::string relabelled_receivers() {
     if (!has_rules()) return receivers();
     const Schema* fields = schema("loki.relabel");
@@ -238,12 +238,13 @@ class ScrapeConverter {
       made.arguments.set("relabel_rules", rules());
     }
     if (source.field == "azure_event_hubs" && shared_.purpose == Purpose::run) {
-      // Grafana Alloy's text leaves both empty, which the component refuses.
+      // Grafana Alloy's converter leaves `assignor` and `mechanism` empty, which the component
+      // refuses.
       made.arguments.remove("assignor");
       made.arguments.block("authentication").set("mechanism", Value::string("connection_string"));
     }
     if (source.component == "loki.source.journal" && shared_.purpose == Purpose::run) {
-      // Grafana Alloy's text leaves it out, and the journal is read again.
+      // Grafana Alloy's converter omits legacy_position, so the journal would be read again.
       Draft& position = made.arguments.block("legacy_position");
       position.set("file", Value::string(shared_.positions_file));
       position.set("name", Value::string(std::string(config_.text_of("job_name"))));

@@ -1,4 +1,4 @@
-// Scrape configs of Promtail as log sources with what stands around them.
+// Converts the scrape configs of Promtail to log sources and their supporting components.
 #pragma once
 
 #include <string>
@@ -15,8 +15,8 @@ struct Shared {
   std::vector<std::string> receivers;  // The receivers of the clients.
   Draft file_watch;                    // The settings of loki.source.file.
   std::string positions_file;
-  std::string sync_period;  // Empty: as we have it.
-  YamlNode limits;          // limits_config, or null.
+  std::string sync_period;  // Empty means our default.
+  YamlNode limits;          // Promtail's limits_config, or null.
   std::string label_prefix;
   Catalogue catalogue;
   Purpose purpose = Purpose::text;

@@ -89,7 +89,7 @@ bool is_among(std::span<const std::string_view> names, std::string_view name) {
   return std::ranges::find(names, name) != names.end();
 }
 
-// Written even where it is our default, which these blocks have only as a whole.
+// The value is written even if it is our default, which only applies if the whole block is missing.
 Expression field_value(const YamlNode& node, Type type, SourceReader& reader) {
   if (type == Type::text) return {quote(node.text)};
   if (type == Type::number) {

@@ -1,4 +1,4 @@
-// HTTP and gRPC servers of Promtail's targets.
+// Converts the HTTP and gRPC servers of Promtail's targets.
 #pragma once
 
 #include "convert/convert.h"

@@ -35,7 +35,7 @@ constexpr Rename gcplog_names[] = {
     {"project_id", ""},        {"subscription", ""}, {"labels", ""}, {"use_incoming_timestamp", ""},
     {"subscription_type", ""}, {"push_timeout", ""}, {"server", ""}, {"use_full_line", ""}};
 
-// Pull and push are blocks of their own with us.
+// Our component has separate blocks for pull and push.
 void adapt_gcplog(const YamlNode& config, SourceReader& reader, Diagnostics& diagnostics,
                   Draft& into) {
   const std::string_view type = config.text_of("subscription_type");
@@ -68,7 +68,7 @@ constexpr Rename kafka_names[] = {{"authentication", ""}};
 constexpr Otherwise kafka_otherwise[] = {
     {"labels", "{}"}, {"group_id", ""}, {"assignor", ""}, {"version", ""}};
 
-// TLS settings of SASL stand among its own in Promtail.
+// In Promtail, the TLS settings for SASL are directly in sasl_config.
 void adapt_kafka(const YamlNode& config, SourceReader& reader, Diagnostics&, Draft& into) {
   const YamlNode* given = config.find("authentication");
   if (given == nullptr) return;
@@ -99,7 +99,7 @@ void adapt_kafka(const YamlNode& config, SourceReader& reader, Diagnostics&, Dra
     if (const auto text = sasl->text_of(name); !text.empty())
       ours.set(name, Value::string(std::string(text)));
   }
-  // Written even if it is our default.
+  // The mechanism is written even if it is our default.
   if (const auto mechanism = sasl->text_of("mechanism"); !mechanism.empty())
     ours.set("mechanism", Expression{quote(mechanism)});
   if (sasl->is_true("use_tls")) ours.set("use_tls", Value::boolean(true));
@@ -116,7 +116,7 @@ void adapt_azure(const YamlNode& config, SourceReader&, Diagnostics&, Draft& int
                      Value::string(std::string(config.text_of("connection_string"))));
 }
 
-constexpr Rename gelf_names[] = {{"labels", ""}};  // There is no place for them with us.
+constexpr Rename gelf_names[] = {{"labels", ""}};  // loki.source.gelf has no labels.
 
 void adapt_gelf(const YamlNode& config, SourceReader&, Diagnostics& diagnostics, Draft&) {
   if (const YamlNode* labels = config.find("labels"))

@@ -15,7 +15,7 @@ enum class Relabelling : unsigned char {
   receiver,  // Forwards to a loki.relabel.
 };
 
-// A value that Promtail has for a field that is not given, and we don't.
+// Promtail's default for a field, where it differs from ours.
 struct Otherwise {
   std::string_view name;
   std::string_view text;  // "{}" is an empty map.
@@ -23,8 +23,8 @@ struct Otherwise {
 
 struct Source {
   std::string_view field;      // The field in the scrape config, such as "syslog".
-  std::string_view component;  // "loki.source.syslog"
-  std::string_view type;       // In errors.
+  std::string_view component;  // Our component, such as "loki.source.syslog".
+  std::string_view type;       // The type's name in errors.
   Relabelling relabelling = Relabelling::rules;
   std::string_view block = {};  // The fields belong into this block of the component.
   std::span<const Rename> renames = {};
@@ -35,7 +35,7 @@ struct Source {
                 Draft& into) = nullptr;
 };
 
-// In the order in which they are written.
+// Returns the kinds of source in the order in which they are written.
 std::span<const Source> sources();
 
 }  // namespace alloy::convert::promtail

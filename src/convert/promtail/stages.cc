@@ -23,8 +23,8 @@ using Convert = bool (*)(const YamlNode& config, const Context& context, Draft& 
 
 struct Stage {
   std::string_view name;
-  std::string_view ours = {};  // If it is called otherwise.
-  Convert convert = nullptr;   // If its fields are not ours.
+  std::string_view ours = {};  // Our name for the stage, if it differs.
+  Convert convert = nullptr;   // Set if the stage's fields differ from ours.
 };
 
 const Schema& stage_schema(const Context& context, std::string_view name) {
@@ -57,7 +57,7 @@ bool read_fields(const YamlNode& config, std::string_view stage, const Schema& s
   return right.has_value();
 }
 
-// {values = {name = source}}; a missing source is null.
+// Converts a map to {values = {name = source}}; a missing source is null.
 bool convert_map(const YamlNode& config, const Context&, Draft& stage) {
   std::vector<Object::Member> members;
   for (const YamlMember& member : config.members) {
@@ -87,7 +87,7 @@ bool convert_logfmt(const YamlNode& config, const Context& context, Draft& stage
   return true;
 }
 
-// A Go value as %v and %T print it.
+// Formats a value as Go's %v and %T print it.
 std::string go_text(const YamlNode& node) {
   std::string text;
   if (node.is_scalar()) return node.text;

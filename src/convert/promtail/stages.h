@@ -1,4 +1,4 @@
-// Pipeline stages of Promtail as the stages of loki.process.
+// Converts the pipeline stages of Promtail to the stages of loki.process.
 #pragma once
 
 #include "convert/diagnostics.h"

@@ -14,7 +14,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// gRPC's connection back-off protocol.
+// These values come from gRPC's connection backoff protocol.
 constexpr Duration backoff_min = 1s;
 constexpr Duration backoff_max = 120s;
 constexpr double backoff_factor = 1.6;
@@ -54,7 +54,7 @@ bool Backend::connect() {
   if (state_ == State::connecting) return true;
   if (state_ == State::closed || clock_.steady() < retry_at_) return false;
   state_ = State::connecting;
-  connection_ = nullptr;  // One that is draining ends by itself, and that is no failure.
+  connection_ = nullptr;  // A draining connection ends by itself, which is no failure.
   asio::co_spawn(strand_, run_attempt(shared_from_this()),
                  [](const std::exception_ptr& thrown) { ASSERT(thrown == nullptr); });
   return true;
@@ -87,7 +87,7 @@ Task<> Backend::run_attempt(std::shared_ptr<Backend> self) {
         co_await open_stream(std::move(destinations), *std::move(options),
                              real_clock().steady() + connect_timeout, self->closing_.get_token());
   } else {
-    co_await asio::post(asio::use_awaitable);  // The caller of connect() expects to wait.
+    co_await asio::post(asio::use_awaitable);  // connect() must return before the attempt ends.
     opened.stream = std::unexpected(std::move(options).error());
   }
   if (self->state_ == State::closed) co_return;
@@ -131,9 +131,9 @@ void Backend::greeted(const ClientConnection* connection) {
 }
 
 void Backend::lost(const ClientConnection* connection) {
-  if (connection != connection_.get()) return;  // Another one has taken its place.
+  if (connection != connection_.get()) return;  // A newer connection has replaced it.
   if (state_ == State::connecting) {
-    // This one takes connections and is of no use, so the next attempt begins with another.
+    // This endpoint accepts connections but doesn't work, so the next attempt begins with another.
     if (std::erase(endpoints_, endpoint_) > 0) endpoints_.push_back(endpoint_);
     return failed("error reading server preface: " + connection->end_reason());
   }

@@ -1,5 +1,5 @@
-// One place that a client can send its calls to: connects when asked, and after a failure lets some
-// time pass. Everything happens on the client's strand.
+// One server that a client can send calls to. It connects on demand and backs off after a failure.
+// Everything happens on the client's strand.
 #pragma once
 
 #include <functional>
@@ -22,17 +22,17 @@ class Backend : public std::enable_shared_from_this<Backend> {
           AnyExecutor strand, Clock& clock, std::function<void()> on_change);
 
   const std::vector<Endpoint>& endpoints() const { return endpoints_; }
-  // From now on others. A connection to one that is no longer there ends after its last call.
+  // Replaces the endpoints. A connection to a removed endpoint ends after its last call.
   void set_endpoints(std::vector<Endpoint> endpoints);
   // Returns a connection that accepts calls, or null.
   std::shared_ptr<ClientConnection> connection() const;
-  // Begins to connect unless it has, or has failed just now. Whether there is something to wait
-  // for.
+  // Starts to connect unless it has already, or has just failed. Returns whether an attempt is in
+  // progress.
   bool connect();
   // Returns when the next attempt makes sense, and why the last one failed.
   SteadyTime retry_at() const { return retry_at_; }
   const Status& problem() const { return problem_; }
-  // At once, or after the last call.
+  // Says whether close() closes at once, or after the last call.
   enum class Farewell : uint8_t { now, after_calls };
   void close(Farewell farewell);
 
@@ -58,7 +58,7 @@ class Backend : public std::enable_shared_from_this<Backend> {
   State state_ = State::idle;
   std::shared_ptr<ClientConnection> connection_;
   StopSource closing_;
-  Duration pause_{};  // After the last failure.
+  Duration pause_{};  // The backoff after the last failure.
   SteadyTime retry_at_ = SteadyTime::min();
   Status problem_;
 };

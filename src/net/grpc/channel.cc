@@ -16,10 +16,10 @@ namespace asio = boost::asio;
 
 namespace {
 
-// A name is looked up again when a connection is lost or can't be made, but no more often.
+// The minimum time between DNS lookups, which are repeated when a connection fails.
 constexpr Duration resolve_interval_min = 30s;
 constexpr Duration resolve_retry = 1s;
-// A server that refuses a call before it looks at it is asked again so often.
+// The maximum number of tries for a call that the server refuses without processing it.
 constexpr unsigned tries_max = 5;
 
 const Status overdue{Code::deadline_exceeded, "context deadline exceeded"};
@@ -51,7 +51,7 @@ Channel::Channel(const AnyExecutor& executor, std::function<AnyExecutor()> block
       alarm_(strand_, clock, [this] { ring(); }) {}
 
 void Channel::begin(const CallPointer& call) {
-  // It may have been cancelled before anyone was notified.
+  // The call may have been cancelled before it began, without any notification.
   if (std::exchange(call->is_over, false)) return finish(call, std::move(call->response.status));
   call->at = calls_.insert(calls_.end(), call);
   call->is_listed = true;
@@ -121,7 +121,7 @@ void Channel::send(const CallPointer& call, std::shared_ptr<ClientConnection> co
 }
 
 void Channel::end_try(const CallPointer& call) {
-  // It can safely be sent again, because the server has not seen it.
+  // An unprocessed call can safely be sent again, because the server has not seen it.
   const bool is_again =
       call->stream->is_unprocessed && call->request && call->tries < tries_max && !is_closed_;
   if (is_again) {

@@ -16,22 +16,22 @@ namespace alloy::net::grpc {
 
 // A call from its beginning to its end, whatever connection carries it.
 struct PendingCall {
-  std::list<std::shared_ptr<PendingCall>>::iterator at;  // Among those of its channel.
+  std::list<std::shared_ptr<PendingCall>>::iterator at;  // The call's place in the channel's list.
   bool is_listed = false;
   std::string method;
-  std::shared_ptr<Outgoing> request;  // Null: its messages flow.
+  std::shared_ptr<Outgoing> request;  // Null for a streaming call.
   CallOptions options;
   Compression compression = Compression::none;
   SteadyTime deadline = SteadyTime::max();
 
-  // The last try. Null if no connection was found.
+  // The stream of the last try, or null if no connection was found.
   std::shared_ptr<ClientStream> stream;
   std::shared_ptr<ClientConnection> connection;
   unsigned tries = 0;
   bool is_over = false;
-  Response response;                // Without the message.
-  std::function<void()> on_placed;  // Called once: there is a stream, or there will be none.
-  std::function<void()> on_over;    // Called once.
+  Response response;                // The response without its message.
+  std::function<void()> on_placed;  // Called once, when the call gets a stream or never will.
+  std::function<void()> on_over;    // Called once, when the call has ended.
 };
 
 class Channel : public std::enable_shared_from_this<Channel> {
@@ -41,7 +41,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
     Target target;
   };
   static Result<Options> check(ClientOptions options);
-  // `blocking` tells where names are looked up; it is asked when there is one.
+  // `blocking` returns the executor for DNS lookups; it is only called when one is needed.
   Channel(const AnyExecutor& executor, std::function<AnyExecutor()> blocking, Options options,
           Clock& clock);
 
@@ -63,7 +63,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void place_waiting();
   void ring();
 
-  // Looks the name up if that is due. Whether it is all there is to wait for.
+  // Starts a DNS lookup if one is due. Returns true if calls must wait for it, having no backend.
   bool resolve();
   static Task<> run_resolution(std::shared_ptr<Channel> self);
   void use(const std::vector<Endpoint>& endpoints);
@@ -78,13 +78,13 @@ class Channel : public std::enable_shared_from_this<Channel> {
   const AnyExecutor strand_;
   http2::Alarm alarm_;
   bool is_closed_ = false;
-  std::list<CallPointer> calls_;  // All that are not over.
+  std::list<CallPointer> calls_;  // All unfinished calls.
 
   std::vector<std::shared_ptr<Backend>> backends_;
-  size_t next_ = 0;  // Whose turn it is.
+  size_t next_ = 0;  // The index of the backend for the next call.
   bool is_resolving_ = false;
   bool is_stale_ = true;
-  SteadyTime resolve_at_ = SteadyTime::min();  // Not before.
+  SteadyTime resolve_at_ = SteadyTime::min();  // The earliest time of the next lookup.
   Status problem_;                             // The problem of the last resolution.
 };
 

@@ -42,7 +42,7 @@ CallPointer make_call(const Channel& channel, std::string method, CallOptions op
   return call;
 }
 
-// Converts the received data to the single message of a unary response. It is not used afterwards.
+// Extracts the single message of a unary response. `call` must not be used afterwards.
 Response conclude(PendingCall& call, size_t size_max) {
   Response response = std::move(call.response);
   if (!response.status.is_ok()) return response;

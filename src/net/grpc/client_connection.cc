@@ -147,7 +147,7 @@ void ClientConnection::forget_pings() {
   if (std::exchange(pings_, 0) >= early_pings_max) set_ping_interval(usual_ping_wait);
 }
 
-// A connection that is left must end even if its last bytes can't be sent.
+// A draining connection must end even if its last bytes can't be sent.
 bool ClientConnection::wants_heartbeat() const {
   const bool pings_always =
       keepalive_.ping_without_stream && keepalive_.ping_wait > Duration::zero();
@@ -212,7 +212,7 @@ void ClientConnection::receive_data(http2::Stream& given, std::string_view data)
 void ClientConnection::receive_end(http2::Stream& given) {
   ClientStream& stream = own(given);
   if (!stream.done) return;
-  // An answer without a message has but one head, which is what else would follow it.
+  // A response without a message has only one header block, which holds the trailers.
   if (!stream.has_trailers) stream.response.trailers = std::exchange(stream.response.metadata, {});
   if (!stream.out.empty() || !stream.is_out_ended) reset(stream, NGHTTP2_NO_ERROR);
   finish(stream, judge(stream));

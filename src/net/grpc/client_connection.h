@@ -13,14 +13,14 @@ namespace alloy::net::grpc {
 struct ClientStream final : Stream {
   using Stream::Stream;
 
-  Response response;  // Without the message.
+  Response response;  // The response without its message.
   std::string content_type;
   int http_status = 0;
-  std::optional<int> code;  // The values of grpc-status
-  std::string message;      // and grpc-message,
-  std::string details;      // and grpc-status-details-bin.
+  std::optional<int> code;  // The value of grpc-status.
+  std::string message;      // The value of grpc-message.
+  std::string details;      // The value of grpc-status-details-bin.
   bool has_trailers = false;
-  bool is_unprocessed = false;  // The server says that it never looked at it.
+  bool is_unprocessed = false;  // The server says that it never processed the call.
   std::shared_ptr<Outgoing> request;
   // Called once, on the connection's strand, when the call is over.
   std::function<void()> done;
@@ -33,7 +33,7 @@ class ClientConnection final : public Connection {
 
   // The server has to greet within `timeout`.
   void start(Duration timeout);
-  // Called once: when the server has, and when the connection is closed.
+  // Each is called once: after the server's greeting, and when the connection is closed.
   std::function<void()> on_greeted;
   std::function<void()> on_closed;
   std::function<void()> on_too_many_pings;
@@ -44,7 +44,7 @@ class ClientConnection final : public Connection {
   void call(const std::shared_ptr<ClientStream>& stream, std::span<const Field> fields);
   // Ends a call before the server does. The messages that it borrowed are free then.
   void cancel(ClientStream& stream, Status why);
-  // The same at the call's deadline. If the server has been silent all along, further calls get
+  // Cancels a call at its deadline. If the server has been silent all along, further calls get
   // another connection.
   void expire(ClientStream& stream, Status why);
   // Closes when the last call is over.
@@ -71,7 +71,7 @@ class ClientConnection final : public Connection {
 
   const ClientKeepalive keepalive_;
   SteadyTime greeting_due_ = SteadyTime::max();
-  unsigned pings_ = 0;  // Since the server has last sent something for a call.
+  unsigned pings_ = 0;  // Pings since the server last sent something for a call.
   bool is_leaving_ = false;
 };
 

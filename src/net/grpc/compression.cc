@@ -15,13 +15,13 @@ namespace {
 
 // The cheapest level: links between collectors are fast, processors are not.
 constexpr int zstd_level = 1;
-// This is the history of level 22. Only as much of it as the message fills takes memory.
+// The window size of zstd's level 22. Only the part that the message fills takes memory.
 constexpr int zstd_window_log_max = 27;
 // A thread doesn't keep a decoder whose history is larger than usual (RFC 8878, 3.1.1.1.2).
 constexpr size_t zstd_kept_bytes_max = 12 << 20;
 constexpr size_t first_guess_min = 4 << 10;
 
-// One member of a gzip file to the end of `out`; takes it from `message`.
+// Consumes one gzip member from `message`, and appends its decompressed bytes to `out`.
 Result<> add_member(std::string& out, std::string_view& message, size_t room) {
   const size_t before = out.size();
   size_t size = std::min(room, std::max(size_in_gzip_trailer(message), first_guess_min));

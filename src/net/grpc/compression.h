@@ -17,7 +17,7 @@ enum class Compression : uint8_t { none, gzip, snappy, zstd };
 std::string_view name_of(Compression compression);
 // Returns nothing for an unknown name. An empty name also means no compression.
 std::optional<Compression> compression_by_name(std::string_view name);
-// The names of all that can be read, as grpc-accept-encoding has them.
+// Returns the names of all supported compressions, for the header grpc-accept-encoding.
 std::string_view accepted_compressions();
 
 std::string compress(const Pieces& message, Compression compression);

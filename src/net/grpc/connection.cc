@@ -21,7 +21,7 @@ Outgoing::Outgoing(Packing packing, std::string text)
 // larger than the window must get through. Once the message is complete, its reader decides.
 void Connection::receive_data(http2::Stream& given, std::string_view data) {
   auto& stream = static_cast<Stream&>(given);
-  // A stream that is not read must not eat up the window of all. Its own stays closed.
+  // An unread stream must not use up the connection's window; only its own window stays closed.
   consume_connection(data.size());
   stream.held_bytes += data.size();
   if (Status broken = stream.reader.add(data); !broken.is_ok()) return give_up(stream, broken);

@@ -13,7 +13,7 @@ namespace alloy::net::grpc {
 
 using http2::Field;
 
-// An outgoing message. It owns a string, and borrows a view.
+// An outgoing message, which either owns a string or borrows a view.
 struct Outgoing : http2::Outgoing {
   Outgoing(Packing packing, std::string_view borrowed);
   Outgoing(Packing packing, std::string text);
@@ -23,9 +23,9 @@ struct Outgoing : http2::Outgoing {
 struct Stream : http2::Stream {
   explicit Stream(size_t message_bytes_max) : reader(message_bytes_max) {}
 
-  std::string encoding;   // As grpc-encoding has it.
-  MessageReader reader;   // `on_readable` is called at its next message.
-  size_t held_bytes = 0;  // Taken, but the other side may not send as many more yet.
+  std::string encoding;   // The value of grpc-encoding.
+  MessageReader reader;   // Its next message triggers `on_readable`.
+  size_t held_bytes = 0;  // Received bytes not yet credited to the flow control window.
 };
 
 class Connection : public http2::Session {
@@ -39,7 +39,7 @@ class Connection : public http2::Session {
 
  protected:
   void receive_data(http2::Stream& stream, std::string_view data) override;
-  virtual void receive_more(Stream&, size_t) {}  // Bytes of messages.
+  virtual void receive_more(Stream&, size_t) {}  // Called when message bytes arrive.
 };
 
 }  // namespace alloy::net::grpc

@@ -18,7 +18,7 @@ class Flow {
         stream_(std::move(stream)),
         message_bytes_max_(message_bytes_max) {}
 
-  // None at the end. A message that can't be unpacked ends the call.
+  // Returns the next message, or nothing at the end. One that can't be decompressed ends the call.
   Task<std::optional<std::string>> read();
   Task<bool> write(std::string message, Compression compression);
 
@@ -32,7 +32,7 @@ class Flow {
 // gave. The caller chooses the status code for unknown names.
 std::expected<std::string, Status> unpack(Message message, std::string_view encoding,
                                           size_t size_max, Code unknown_encoding);
-// Packed if that is wanted and worth it.
+// Prepares a message for sending, compressed if that is wanted and worthwhile.
 std::shared_ptr<Outgoing> pack(std::string message, Compression compression);
 
 }  // namespace alloy::net::grpc

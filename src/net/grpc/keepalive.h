@@ -16,10 +16,10 @@ class Lifetime {
     close,  // The grace period is over.
   };
 
-  // `spread` is between -1 and 1: connections that began together are not to end together.
+  // `spread` is a jitter from -1 to 1, so that connections that began together don't end together.
   Lifetime(const ServerKeepalive& options, SteadyTime now, double spread);
 
-  // The first call has begun, or the last one ended.
+  // busy() is called when the first call begins, and idle() when the last one ends.
   void busy() { idle_since_ = SteadyTime::max(); }
   void idle(SteadyTime now) { idle_since_ = now; }
   Step look(SteadyTime now);
@@ -45,7 +45,7 @@ class PingPolicy {
   enum class Streams : uint8_t { none, some };
   // Tells whether the client has sent too many pings.
   bool is_abused_by_ping(SteadyTime now, Streams streams);
-  // The server has sent something: that explains a ping.
+  // Resets the count of early pings, since a client may ping after the server has sent something.
   void forgive() { strikes_ = 0, pinged_ = SteadyTime::min(); }
 
  private:

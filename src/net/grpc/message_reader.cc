@@ -30,7 +30,7 @@ Status MessageReader::begin_message() {
     return {Code::internal, fmt::format("grpc: received unexpected payload format {}", flag)};
   message_.packing = flag == 1 ? Packing::compressed : Packing::plain;
   filled_ = 0;
-  // Nothing is written there yet, so a size that was only claimed takes no memory.
+  // The buffer stays untouched, so a size that was only announced takes no physical memory.
   try {
     message_.bytes.resize_and_overwrite(size, [size](char*, size_t) { return size; });
   } catch (const std::bad_alloc&) {

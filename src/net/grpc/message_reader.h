@@ -28,12 +28,12 @@ class MessageReader {
  public:
   explicit MessageReader(size_t message_bytes_max) : size_max_(message_bytes_max) {}
 
-  // After an error nothing more is to come.
+  // Adds received bytes. It must not be called again after an error.
   Status add(std::string_view piece);
   // The number of complete messages. Only the first few are counted, because small messages would
   // take more memory than their bytes.
   size_t ready() const { return ready_.size(); }
-  // The first of them. What it uncovers may turn out to be broken.
+  // Removes the first complete message. `broken` gets any error in the data behind that message.
   Message take(Status& broken);
   // Returns the size that the unfinished message has announced, or 0 if there is none.
   size_t announced_bytes() const { return message_.bytes.size(); }

@@ -1,4 +1,4 @@
-// A call whose messages flow, one way or both, as its two ends see it.
+// A streaming call, in one or both directions, as its client or server sees it.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace alloy::net::grpc {
 
-// From any strand, by one reader and one writer at a time.
+// The class may be used from any strand, by one reader and one writer at a time.
 class MessageStream {
  public:
   virtual ~MessageStream() = default;
@@ -25,7 +25,7 @@ class MessageStream {
 // A client's end. Letting go of it cancels the call if it is not over.
 class ClientCall : public MessageStream {
  public:
-  // No more messages come from here.
+  // Tells the server that the client sends no more messages.
   virtual void finish_writing() = 0;
   // Waits for the end of the call; messages that were not read are lost.
   virtual Task<Status> finish() = 0;

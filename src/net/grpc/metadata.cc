@@ -25,7 +25,7 @@ constexpr std::array<Unit, 6> units = {{{'n', std::chrono::nanoseconds(1)},
                                         {'M', std::chrono::minutes(1)},
                                         {'H', std::chrono::hours(1)}}};
 
-// With padding or without.
+// Decodes base64, with or without padding.
 std::optional<std::string> decode_binary_value(std::string_view text) {
   if (text.size() % 4 == 0) {
     for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);

@@ -16,7 +16,7 @@ bool is_reserved(std::string_view name);
 
 // A value as it goes on the wire: base64 where the name ends in "-bin", otherwise printable ASCII.
 std::string encode_value(std::string_view name, std::string_view value);
-// Fails if it is not base64 but should be.
+// Decodes a metadata value. Fails if a "-bin" field is not valid base64.
 Result<std::string> decode_value(std::string_view name, std::string_view value);
 // Checks the metadata of a client. The errors are the same as in Go's client.
 Result<> check_metadata(const Headers& metadata);

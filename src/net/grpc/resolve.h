@@ -11,7 +11,7 @@
 
 namespace alloy::net::grpc {
 
-// One way to a server.
+// One route to a server: directly, or through a proxy.
 struct Endpoint {
   Destination destination;
   // The "host:port" that a proxy at the destination should connect to; empty if there is no proxy.
@@ -20,8 +20,8 @@ struct Endpoint {
   bool operator==(const Endpoint&) const = default;
 };
 
-// `blocking` tells where names are looked up, if there is one. The way may lead by the proxy that
-// the environment names; then it is the proxy that looks the name up.
+// Names are looked up on the executor that `blocking` returns, if it is set. If the environment
+// names a proxy for the target, the proxy looks the name up instead.
 Task<Result<std::vector<Endpoint>>> resolve_target(Target target, ClientOptions options,
                                                    std::function<AnyExecutor()> blocking);
 

@@ -33,8 +33,8 @@ struct Server::State : std::enable_shared_from_this<State> {
   tcp::acceptor acceptor{executor};
   std::string address;
   FreshTls tls;
-  StopSource drain;  // No more calls; finish those in progress.
-  StopSource abort;  // Give up on everything.
+  StopSource drain;  // Refuses new calls and finishes those in progress.
+  StopSource abort;  // Aborts all calls and connections.
 
   Result<> listen();
   void take(tcp::socket socket, TaskGroup& group);
@@ -120,7 +120,7 @@ Task<> Server::run(StopToken stop) {
   const auto state = state_;
   TaskGroup group(state->executor);
   const StoppingServers::Member member(stop, [state] { state->abort.request_stop(); });
-  // The file goes at once, so that the next server can have it while this one still answers.
+  // Delete the socket file now, so the next server can bind it while this one still answers.
   const std::stop_callback on_stop(stop, [state] {
     const std::string& path = state->context->options.unix_socket;
     if (!path.empty()) ::unlink(path.c_str());

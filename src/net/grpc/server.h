@@ -32,14 +32,14 @@ namespace alloy::net::grpc {
 // Information about a call, besides its messages.
 struct Call {
   std::string method;  // "/package.Service/Method"
-  // Names are in lower case; what a name that ends in "-bin" has is decoded.
+  // Names are in lower case. Values of "-bin" fields are already decoded from base64.
   Headers metadata;
   std::string authority;                    // The name that the client called.
   std::string remote_address;               // "127.0.0.1:41234"; "@" for a unix socket.
   std::string client_common_name;           // From the verified client certificate.
   SteadyTime deadline = SteadyTime::max();  // When the client stops waiting.
-  StopToken stop;  // Asked when the client has gone, its deadline has passed or the server closes.
-  std::shared_ptr<const void> sender;  // What the server's CallGate has found out.
+  StopToken stop;  // Triggered when the client leaves, the deadline passes or the server closes.
+  std::shared_ptr<const void> sender;  // The caller, as the server's CallGate identified it.
 };
 
 // Decides about a call when its headers have come, before its message is read. It is called from
@@ -53,9 +53,9 @@ class CallGate {
   // Must not block. Returns nothing if only identify_slowly() can tell.
   virtual std::optional<Sender> identify(const Call& call) const = 0;
   virtual Task<Sender> identify_slowly(Call call) const = 0;
-  // Returns what promises memory to a call until it is answered.
+  // Returns an object that reserves memory for a call until it is answered.
   virtual std::unique_ptr<RequestMemory> make_memory() const = 0;
-  // Hears of a connection that the server has closed, by the names of net::Rejection.
+  // Called when the server has closed a connection. The reason is a name of net::Rejection.
   virtual void note_closed(std::string_view /*reason*/) const {}
 };
 
@@ -66,7 +66,7 @@ struct Reply {
 
   Status status;
   std::string message;  // Sent only if the status is ok.
-  Headers metadata;     // In front of the message.
+  Headers metadata;     // Headers before the message.
   Headers trailers;     // Headers after the message.
 };
 
@@ -90,20 +90,20 @@ inline Method streaming(StreamHandler handler) { return {.streaming = std::move(
 
 // Settings for the age and pings of connections. Zero disables the first three.
 struct ServerKeepalive {
-  Duration max_connection_idle{};       // Without a call; then the client is asked to go.
-  Duration max_connection_age{};        // The same, give or take a tenth, however busy it is.
-  Duration max_connection_age_grace{};  // For calls that are still in progress then.
-  Duration time = 2h;                   // Silence after which the client is pinged,
-  Duration timeout = 20s;               // and how long it has to answer.
-  Duration min_time = 5min;             // Clients that ping more often are sent away,
-  bool permit_without_stream = false;   // as are those that ping without a call.
+  Duration max_connection_idle{};       // A connection this long without calls is closed.
+  Duration max_connection_age{};        // Even a busy one is closed at this age, +/- 10%.
+  Duration max_connection_age_grace{};  // Extra time for calls in progress at that age.
+  Duration time = 2h;                   // The client is pinged after this much silence.
+  Duration timeout = 20s;               // The client has this long to answer a ping.
+  Duration min_time = 5min;             // Clients that ping more often are disconnected.
+  bool permit_without_stream = false;   // Whether clients may ping without an open call.
 };
 
 struct ServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
-  std::string unix_socket;                     // A path to listen on in place of the above.
+  std::string unix_socket;                     // If set, it replaces `listen_address`.
   std::optional<TlsServerOptions> tls;
-  Logger logger = {};  // It hears of files of certificates that can't be read again.
+  Logger logger = {};  // Logs certificate files that fail to reload.
 
   std::map<std::string, Method, std::less<>> methods;  // The key is the full name of the method.
 
@@ -111,10 +111,10 @@ struct ServerOptions {
   // Limits the size of all incomplete requests together, with their metadata. Beyond it, a call is
   // refused (unavailable).
   size_t unfinished_bytes_max = 512 << 20;
-  // The same for large metadata that the gate hasn't seen yet. It has a limit of its own, so that
-  // strangers can't keep known senders out.
+  // Limits the total size of large metadata that the gate hasn't checked yet. The limit is
+  // separate, so that unauthenticated clients can't lock out known senders.
   size_t unchecked_bytes_max = 32 << 20;
-  Duration stall_timeout = 1min;  // For an incomplete request of which nothing more arrives.
+  Duration stall_timeout = 1min;  // How long an incomplete request may go without new data.
   unsigned connections_max = 10'000;
   unsigned streams_max = 1'000;     // Calls side by side on one connection.
   size_t head_bytes_max = 1 << 20;  // Metadata of one call.
@@ -122,9 +122,9 @@ struct ServerOptions {
   // The maximum size of a read or write system call; 0 means a sensible default.
   size_t read_buffer_bytes = 0;
   size_t write_buffer_bytes = 0;
-  Duration drain_timeout = 5s;  // For calls in progress when asked to stop.
+  Duration drain_timeout = 5s;  // How long calls in progress may take after a stop.
 
-  std::shared_ptr<const CallGate> gate;  // Without one, everybody may call.
+  std::shared_ptr<const CallGate> gate;  // If null, all calls are accepted.
 };
 
 struct ServerStats {

@@ -142,12 +142,12 @@ SteadyTime ServerConnection::look(SteadyTime now) {
   SteadyTime next = std::min(lifetime_.next(), last_call_at_);
   for (const auto& [id, given] : streams_) {
     ServerStream& stream = own(*given);
-    if (stream.deadline <= now) {  // The client has given up by itself.
+    if (stream.deadline <= now) {  // The client's own deadline has passed.
       stream.deadline = SteadyTime::max();
       reset(stream, NGHTTP2_CANCEL);
     }
     if (stream.stalled_at <= now && !stream.has_head) {
-      close("the headers of a call don't end");  // Nothing else can arrive before they do.
+      close("the headers of a call don't end");  // Unfinished headers block all frames.
       break;
     }
     if (stream.stalled_at <= now)
@@ -249,7 +249,7 @@ void ServerConnection::begin_call(ServerStream& stream) {
   const CallGate* gate = context_->options.gate.get();
   if (gate == nullptr) return identify(stream, nullptr);
   if (auto sender = gate->identify(stream.call)) return identify(stream, *std::move(sender));
-  // The answer must not arrive while this connection is being read.
+  // Posted, so that the gate's answer can't arrive while this connection is being read.
   asio::post(strand_, [self = std::static_pointer_cast<ServerConnection>(shared_from_this()),
                        waiting = std::static_pointer_cast<ServerStream>(streams_.at(stream.id))] {
     asio::co_spawn(self->strand_, identify_slowly(self, waiting),
@@ -303,7 +303,7 @@ void ServerConnection::hand_over_if_ready(ServerStream& stream) {
   ready_.push_back(std::static_pointer_cast<ServerStream>(streams_.at(stream.id)));
 }
 
-// A client that doesn't read its answer keeps the stream open, so the memory goes at once.
+// Frees the memory at once, since a client that doesn't read its answer keeps the stream open.
 void ServerConnection::forget_request(ServerStream& stream) {
   stream.share.release();
   stream.stalled_at = SteadyTime::max();
@@ -345,8 +345,8 @@ void ServerConnection::receive_end(http2::Stream& given) {
                                         "for non-client-streaming RPC"});
 }
 
-// One call is answered right here: in most cases all of its work is done when that returns, and
-// nothing has changed hands. Where several have come together, other threads take the others.
+// One call is handled on this thread, which usually finishes it without a thread switch. If several
+// calls have arrived together, other threads take the rest.
 void ServerConnection::after_reading() {
   if (is_abused_) {
     flush();
@@ -368,7 +368,7 @@ void ServerConnection::after_reading() {
 
 Task<Reply> ServerConnection::handle_message(std::shared_ptr<ServerConnection> self,
                                              StreamPointer stream, Call call) {
-  // Nobody else touches what has been received of a call like this.
+  // No other thread touches the received data of a unary call.
   Status ignored;
   auto unpacked = unpack_request(stream->reader.take(ignored), stream->encoding,
                                  self->context_->options.message_bytes_max, stream->memory.get());
@@ -416,7 +416,7 @@ Task<> ServerConnection::handle(std::shared_ptr<ServerConnection> self, StreamPo
                  });
 }
 
-// A stream has no message of its own to end with.
+// `message` is null for a streaming call, which has already sent its messages.
 void ServerConnection::answer(ServerStream& stream, Reply reply,
                               std::shared_ptr<Outgoing> message) {
   if (!reply.status.is_ok() && !stream.has_answer) return refuse(stream, reply.status);
@@ -460,7 +460,7 @@ void ServerConnection::end_answer(ServerStream& stream, const Status& status,
   resume(stream);
 }
 
-// An answer without a message is one head.
+// An answer without a message is a single HEADERS frame.
 void ServerConnection::refuse(ServerStream& stream, const Status& status, int http_status) {
   if (std::exchange(stream.is_answered, true)) return;
   stream.is_in_refused = true;

@@ -24,8 +24,8 @@ struct ServerContext {
   ServerStats stats;
   MemoryAllowance unfinished{options.unfinished_bytes_max};
   MemoryAllowance unchecked{options.unchecked_bytes_max};
-  MemoryAllowance answers{size_t{128} << 20};  // For the messages that clients have yet to read.
-  Gate handlers;                               // Entered by each handler that works on a response.
+  MemoryAllowance answers{size_t{128} << 20};  // Limits responses that clients haven't read.
+  Gate handlers;                               // Tracks the handlers that are running.
 };
 
 struct ServerStream final : Stream {
@@ -39,16 +39,16 @@ struct ServerStream final : Stream {
   Status refused;  // The error in the headers.
   const Method* method = nullptr;
   Gate::Pass pass;  // Keeps the server from ending between the hand-over and the answer.
-  // The request's part of an allowance, and its memory. A handler takes the latter over.
+  // The request's share of the server's allowance, and its memory, which the handler takes over.
   MemoryAllowance::Share share;
   std::unique_ptr<RequestMemory> memory;
   size_t received_bytes = 0;
-  SteadyTime stalled_at = SteadyTime::max();  // Unless more of the request arrives until then.
+  SteadyTime stalled_at = SteadyTime::max();  // When the request times out without new data.
   bool is_head_dropped = false;
   bool is_identified = false;
   bool is_handed_over = false;  // A handler uses `call` and `memory`, maybe on another strand.
-  bool has_answer = false;      // Its head is on the way,
-  bool is_answered = false;     // or all of it.
+  bool has_answer = false;      // The response's headers are queued.
+  bool is_answered = false;     // The whole response is queued.
 };
 
 class ServerConnection final : public Connection {
@@ -102,14 +102,14 @@ class ServerConnection final : public Connection {
   const std::shared_ptr<ServerContext> context_;
   const AnyExecutor pool_;
   const std::string client_common_name_;
-  std::vector<StreamPointer> ready_;  // To be handled when all that was read has been looked at.
+  std::vector<StreamPointer> ready_;  // Calls to handle once the current input is parsed.
   FieldFilter fields_;
   Event closed_;
   Lifetime lifetime_;
   PingPolicy pings_;
   bool is_abused_ = false;
   bool is_draining_ = false;
-  SteadyTime last_call_at_ = SteadyTime::max();  // When draining becomes final.
+  SteadyTime last_call_at_ = SteadyTime::max();  // While draining: when new calls are refused.
 };
 
 }  // namespace alloy::net::grpc

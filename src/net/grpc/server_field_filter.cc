@@ -13,7 +13,7 @@ constexpr size_t frame_payload_bytes_max = 16 << 10;
 constexpr uint64_t field_text_bytes_max = 64 << 10;
 // A client that sends more in one head loses its connection after all.
 constexpr uint64_t dropped_field_bytes_max = 16 << 20;
-// This is larger than the table of known fields, so it empties that table as the real text would.
+// The placeholder exceeds HPACK's dynamic table, so it empties it as the real text would.
 constexpr size_t stand_in_bytes = 4097;
 constexpr std::string_view stand_in_length = "\x7f\x82\x1f";
 

@@ -23,8 +23,8 @@ class FieldFilter {
   struct Block {
     enum class Part : uint8_t { first_byte, index, length, text, unreadable };
     Part part = Part::first_byte;
-    int texts_left = 0;        // Of the current field.
-    std::string length_bytes;  // They are held back until the length is known.
+    int texts_left = 0;        // Strings still to come in the current field.
+    std::string length_bytes;  // Held back until the string's length is complete.
     uint64_t text_bytes_left = 0;
     bool is_text_dropped = false;
     uint64_t dropped_bytes = 0;
@@ -36,8 +36,8 @@ class FieldFilter {
   void read_length_byte(char byte, std::string& out);
   void end_part();
 
-  size_t passed_bytes_left_ = 24;  // The rest of the preface, or of a frame that stays as it is.
-  std::string frame_;              // The beginning of one that may not.
+  size_t passed_bytes_left_ = 24;  // Bytes of the preface or a frame to pass on unchanged.
+  std::string frame_;              // The start of a frame that may need filtering.
   Block block_;
   std::string out_;
 };

@@ -44,7 +44,7 @@ std::expected<std::string, Status> unpack_request(Message message, std::string_v
         compression == Compression::snappy ? "x-snappy-framed" : encoding, message.bytes, size_max);
     if (unpacked) return *std::move(unpacked);
     if (memory->has_refused()) return std::unexpected(memory_status(unpacked.error()));
-    // The message is broken or too large. The second attempt says so in the words of gRPC.
+    // The message is broken or too large. Unpacking it again yields gRPC's error text.
   }
   return unpack(std::move(message), encoding, size_max, Code::unimplemented);
 }

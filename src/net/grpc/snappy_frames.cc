@@ -39,7 +39,7 @@ uint32_t crc32c_portable(uint32_t crc, std::string_view data) {
 }
 
 #if defined(__x86_64__)
-// The processor's own instruction: as fast as snappy, which the table is not.
+// Uses the CPU's CRC instruction, which keeps up with snappy. The table version doesn't.
 __attribute__((target("sse4.2"))) uint32_t crc32c_fast(uint32_t crc, std::string_view data) {
   uint64_t wide = crc;
   for (; data.size() >= 8; data.remove_prefix(8)) {
@@ -72,7 +72,7 @@ uint32_t get_little(std::string_view text) {
   return value;
 }
 
-// Room for one chunk's content behind what is there.
+// Extends `out` by room for one chunk's content, and returns where that room begins.
 Result<char*> grow(std::string& out, size_t size, size_t size_max) {
   const size_t before = out.size();
   if (before + size > size_max) return fail("snappy: too large", ErrorKind::full);
@@ -114,7 +114,8 @@ std::string compress_snappy_frames(std::string_view message) {
           return content + size;
         });
     ChunkType type = compressed;
-    if (size >= piece.size() - piece.size() / 8) {  // Not worth undoing.
+    // It saves too little to be worth decompressing.
+    if (size >= piece.size() - piece.size() / 8) {
       type = uncompressed;
       size = piece.size();
       out.replace(content, out.npos, piece);

@@ -10,7 +10,7 @@
 namespace alloy::net::grpc {
 
 std::string compress_snappy_frames(std::string_view message);
-// Kind full if there are more than `size_max` bytes.
+// Fails with ErrorKind::full if the result exceeds `size_max` bytes.
 Result<std::string> decompress_snappy_frames(std::string_view frames, size_t size_max);
 
 }  // namespace alloy::net::grpc

@@ -25,7 +25,7 @@ constexpr int64_t own_seconds_max = 9'000'000'000;
 // RetryInfo{retry_delay = 1: Duration{seconds = 1, nanos = 2}}
 std::string encode_retry_info(Duration delay) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(delay);
-  // Zero is written as well: then a delay that is only passed on looks as it came.
+  // Zero fields are written too, so that a forwarded delay keeps its original encoding.
   std::string duration;
   protobuf::append_varint_field(duration, 1, static_cast<uint64_t>(seconds.count()));
   protobuf::append_varint_field(duration, 2, static_cast<uint64_t>((delay - seconds).count()));
@@ -46,7 +46,7 @@ std::optional<Duration> decode_retry_info(std::string_view encoded) {
       if (duration.field() == 1) seconds = duration.number();
       if (duration.field() == 2) nanoseconds = duration.number();
     }
-    // Negative numbers are large ones here.
+    // Negative numbers are read as huge unsigned ones, so they are rejected too.
     if (duration.is_broken() || seconds > duration_seconds_max || nanoseconds > 999'999'999)
       return std::nullopt;
     delay = std::chrono::seconds(std::min(static_cast<int64_t>(seconds), own_seconds_max)) +

@@ -30,7 +30,7 @@ struct [[nodiscard]] Status {
   std::string message;
   // How long the client should wait before it retries (google.rpc.RetryInfo).
   std::optional<Duration> retry_delay = std::nullopt;
-  std::vector<StatusDetail> details = {};  // All others.
+  std::vector<StatusDetail> details = {};  // All details except RetryInfo.
 
   bool is_ok() const { return code == Code::ok; }
   // "rpc error: code = Unavailable desc = try later"

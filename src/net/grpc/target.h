@@ -10,8 +10,8 @@
 namespace alloy::net::grpc {
 
 struct Target {
-  std::string unix_socket;  // A path, or an abstract name behind a zero; in place of the rest.
-  std::string host;         // Without brackets.
+  std::string unix_socket;  // If set, a path or a NUL and an abstract name; replaces the host.
+  std::string host;         // An IPv6 address has no brackets.
   uint16_t port = 0;
   std::string authority;  // The default name of the server.
 };

@@ -12,8 +12,8 @@
 
 namespace alloy::net::grpc {
 
-// Hands `start` a function and goes on, on its own strand, when that has been called: once, from
-// any thread, perhaps before `start` returns.
+// Passes a callback to `start`, and resumes on the caller's strand once it has been called. It must
+// be called once, from any thread, perhaps before `start` returns.
 template <class Start>
 Task<> until_called(Start start) {
   const auto initiate = [&start](auto handler) {

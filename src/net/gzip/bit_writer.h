@@ -17,14 +17,14 @@ class BitWriter {
  public:
   explicit BitWriter(std::string& out) : out_(&out), next_(out.data() + out.size()) {}
 
-  // Sees to it that there is room for so many bits, and a few more.
+  // Makes room for `bits` more bits, and a few spare bytes.
   void reserve(size_t bits) {
     const auto used = static_cast<size_t>(next_ - out_->data());
     const size_t bytes = used + bits / 8 + 2 * sizeof(uint64_t);
     if (bytes > out_->size()) out_->resize(std::max(bytes, out_->size() * 3 / 2));
     next_ = out_->data() + used;
   }
-  // At most 48 bits.
+  // Appends the lowest `count` bits, at most 48.
   void add(uint64_t bits, size_t count) {
     bits_ |= bits << count_;
     count_ += count;
@@ -47,9 +47,9 @@ class BitWriter {
 
  private:
   std::string* out_;
-  char* next_;  // Within `out_`.
+  char* next_;  // The write position within `out_`.
   uint64_t bits_ = 0;
-  size_t count_ = 0;  // Below 8 between two calls.
+  size_t count_ = 0;  // The number of pending bits; below 8 between calls.
 };
 
 }  // namespace alloy::net

@@ -12,7 +12,7 @@ namespace {
 constexpr size_t end_of_block = 256;
 constexpr size_t plain_block_max = 0xffff;
 
-// Codes of a block's codes (RFC 1951, section 3.2.7).
+// Encodes the lengths of a block's Huffman codes (RFC 1951, section 3.2.7).
 class CodeLengths {
  public:
   CodeLengths(std::span<const HuffmanCode> literals, std::span<const HuffmanCode> distances) {
@@ -52,7 +52,7 @@ class CodeLengths {
     uint8_t extra_bits = 0;
   };
 
-  // Adds what the lengths begin with, and returns how many that are.
+  // Adds the run of equal lengths at the front, and returns how many lengths it covered.
   size_t add_run(std::span<const uint8_t> lengths) {
     const uint8_t length = lengths.front();
     const auto end = std::ranges::find_if(lengths, [=](uint8_t each) { return each != length; });
@@ -79,7 +79,7 @@ class CodeLengths {
   std::array<HuffmanCode, 19> codes_;
 };
 
-// What doesn't get smaller stays as it is.
+// Writes data that doesn't compress as stored blocks.
 void write_plain(std::string_view bytes, BlockPlace place, BitWriter& out) {
   do {
     const std::string_view piece = bytes.substr(0, plain_block_max);
@@ -104,10 +104,10 @@ constexpr size_t extra_bits_of(size_t symbol) {
   return symbol > 264 && symbol < 285 ? (symbol - 261) / 4 : 0;
 }
 
-// It takes and returns the writer, so that the compiler keeps it in registers.
+// The writer is passed and returned by value, so that the compiler keeps it in registers.
 BitWriter write_items(std::span<const DeflateItem> items, const BySymbol<HuffmanCode>& codes,
                       BitWriter out) {
-  BySymbol<uint8_t> lengths;  // With the extra bits.
+  BySymbol<uint8_t> lengths;  // Each symbol's length includes its extra bits.
   for (size_t symbol = 0; symbol < lengths.size(); ++symbol)
     lengths[symbol] = static_cast<uint8_t>(codes[symbol].length + extra_bits_of(symbol));
   const auto bits_of = [&codes](DeflateItem item) {

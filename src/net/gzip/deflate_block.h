@@ -1,4 +1,4 @@
-// A part of a compressed text that has codes of its own (RFC 1951, section 3.2.3).
+// A Deflate block: a part of the output with its own Huffman codes (RFC 1951, section 3.2.3).
 #pragma once
 
 #include <array>
@@ -13,8 +13,8 @@
 
 namespace alloy::net {
 
-// A block is a list of these: one for a byte, and two for a repeat, its size and its distance.
-// Because all are of one kind, they are counted and written without a branch.
+// A block is a list of items: one per literal byte, and two per repeat (size and distance). All
+// items have the same type, so they are counted and written without a branch.
 struct DeflateItem {
   // Bytes and sizes have the numbers of RFC 1951, section 3.2.5. Those of distances follow them.
   static constexpr size_t first_distance_symbol = 286;
@@ -32,7 +32,7 @@ struct DeflateItem {
   uint16_t extra;  // The bits that follow the symbol's code.
 
  private:
-  // A symbol tells the highest bit of a number and the `exact_bits` after it.
+  // A symbol encodes the highest set bit of a number and the `exact_bits` bits after it.
   template <int exact_bits>
   static constexpr DeflateItem of_number(size_t first_symbol, size_t number) {
     const auto extra_bits =

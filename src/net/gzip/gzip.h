@@ -8,19 +8,19 @@
 
 namespace alloy {
 
-// RFC 1952, quickly rather than tightly.
+// Compresses to gzip (RFC 1952), favouring speed over size.
 std::string gzip(std::string_view bytes);
-// The pieces one after another; each is gone once it has been read.
+// Compresses the pieces as one text, and frees each as soon as it has been read.
 std::string gzip(std::vector<std::string> pieces);
 // The bare deflate stream of RFC 1951, as archives hold it.
 std::string deflate_raw(std::string_view bytes);
 
-// Makes one gzip member of a text that is never there as a whole.
+// Compresses a text piece by piece into one gzip member.
 class GzipStream {
  public:
   GzipStream();
 
-  // Both return what is ready, which may be nothing.
+  // add() and finish() return the compressed bytes that are ready, which may be none.
   std::string add(std::string_view bytes);
   std::string finish();
 

@@ -9,11 +9,10 @@ namespace alloy::net {
 namespace {
 
 constexpr size_t code_bits_max = 15;
-using LengthCounts = std::array<uint32_t, code_bits_max + 1>;  // The index is a length.
+using LengthCounts = std::array<uint32_t, code_bits_max + 1>;  // Indexed by code length.
 
-// Returns how many symbols have a code of each length, if there is no limit but the last one. The
-// counts are sorted, the smallest first, and make place for the tree: first a node's parent, then
-// its depth.
+// Returns how many symbols have a code of each length; longer codes count as `length_max`. `leaves`
+// holds the symbols' counts, the smallest first.
 LengthCounts count_lengths(std::vector<uint64_t> leaves, size_t length_max) {
   const size_t size = leaves.size();
   std::vector<uint64_t> inner;  // The weights of inner nodes, which come in ascending order, too.
@@ -36,23 +35,23 @@ LengthCounts count_lengths(std::vector<uint64_t> leaves, size_t length_max) {
     const uint64_t first = take_smallest();
     inner.push_back(first + take_smallest());
   }
-  std::vector<size_t> depths(inner.size());  // The last one is the root.
+  std::vector<size_t> depths(inner.size());  // The last node is the root.
   for (size_t i = inner.size() - 1; i-- > 0;) depths[i] = depths[inner_parents[i]] + 1;
   LengthCounts counts = {};
   for (const size_t parent : leaf_parents) ++counts[std::min(depths[parent] + 1, length_max)];
   return counts;
 }
 
-// Codes that were cut to the limit take more room than there is: shorter ones make way.
+// Cutting codes to `length_max` overfills the code space, so shorter codes are lengthened.
 void fit(LengthCounts& counts, size_t length_max) {
-  uint64_t used = 0;  // In codes of the greatest length.
+  uint64_t used = 0;  // The used code space, in units of one longest code.
   for (size_t length = 1; length <= length_max; ++length) {
     used += uint64_t{counts[length]} << (length_max - length);
   }
   for (const uint64_t room = uint64_t{1} << length_max; used > room; --used) {
     size_t length = length_max - 1;
     while (counts[length] == 0) --length;
-    // One of this length becomes longer, and shares its place with one of the longest.
+    // A code of this length gets one bit longer, and one of the longest becomes its sibling.
     --counts[length];
     counts[length + 1] += 2;
     --counts[length_max];

@@ -9,7 +9,7 @@
 namespace alloy::net {
 
 struct HuffmanCode {
-  uint16_t bits = 0;  // The first one is the lowest.
+  uint16_t bits = 0;  // The code's first bit is the lowest.
   uint8_t length = 0;
 };
 

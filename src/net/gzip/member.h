@@ -9,7 +9,7 @@
 
 namespace alloy::net {
 
-inline constexpr size_t gzip_member_bytes_min = 18;  // Header and trailer.
+inline constexpr size_t gzip_member_bytes_min = 18;  // The size of header and trailer.
 
 // Returns the size in the last four bytes. It is only a guess, because the sender may lie.
 size_t size_in_gzip_trailer(std::string_view gzip);

@@ -1,4 +1,4 @@
-// Finds where a text has said the same before, for a compressor.
+// Finds repeats of earlier bytes (LZ77 matches) for the compressor.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ constexpr size_t repeat_bytes_max = 258;
 
 struct Repeat {
   const char* begin = nullptr;
-  size_t size = 0;  // 0: there is none.
+  size_t size = 0;  // 0 if no repeat was found.
   size_t distance = 0;
 };
 
@@ -31,7 +31,7 @@ struct Repeat {
 // those at which repeats begin, and compress worse.
 class RepeatFinder {
  public:
-  // The hashes read this much, so nothing is found nearer to the end.
+  // The hashes read this many bytes, so no repeat is found closer than that to the end.
   static constexpr size_t hashed_bytes = 32;
 
   // Only what is from `begin` to `end` is read. When the text goes on in other memory, the new
@@ -74,8 +74,8 @@ class RepeatFinder {
   }
   Slot place_of(const char* at) const { return static_cast<Slot>(at - begin_); }
 
-  // Puts `at` into a slot, and returns the distance to what it had. That is always a permitted one,
-  // even if the slot was empty or out of date: only the bytes say what is there.
+  // Stores `at` in a slot, and returns the distance to the position it held. The distance is always
+  // in range, even for an empty or stale slot, so the bytes must be compared.
   size_t replace(Slot& slot, const char* at) const {
     const auto before = static_cast<size_t>(at - begin_);
     const size_t distance = (before - slot - 1) % repeat_distance_max + 1;
@@ -95,7 +95,7 @@ class RepeatFinder {
     return {at, size, distance};
   }
 
-  // It chooses field by field, because compilers do that without a branch.
+  // Selects field by field, because compilers do that without a branch.
   static Repeat longer(Repeat first, Repeat second) {
     const bool is_second = second.size > first.size;
     return {is_second ? second.begin : first.begin, is_second ? second.size : first.size,
@@ -116,7 +116,7 @@ class RepeatFinder {
   // Returns how many bytes are the same at the beginning of two blocks.
   static size_t same_in_block(const char* first, const char* second) {
 #ifdef __SSE2__
-    uint64_t same = 0;  // A bit for each byte.
+    uint64_t same = 0;  // One bit per byte, set if the bytes are equal.
     for (size_t i = 0; i < block_bytes; i += sizeof(__m128i)) {
       const __m128i equal =
           _mm_cmpeq_epi8(_mm_loadu_si128(reinterpret_cast<const __m128i*>(first + i)),
@@ -133,7 +133,7 @@ class RepeatFinder {
 #endif
   }
 
-  // The first byte is the lowest.
+  // Loads eight bytes as a little-endian number.
   static uint64_t load_word(const char* at) {
     uint64_t word = 0;
     std::memcpy(&word, at, sizeof word);

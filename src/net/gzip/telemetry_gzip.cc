@@ -38,7 +38,7 @@ class Deflater {
   uint32_t checksum() const { return checksum_; }
 
  private:
-  // More would need less room for codes, but these would fit worse.
+  // Larger blocks would spend fewer bytes on Huffman tables, but the codes would fit worse.
   static constexpr size_t block_items = 48 << 10;
   struct Block {
     const char* end;
@@ -60,7 +60,7 @@ class Deflater {
         ++at;
         continue;
       }
-      // The repeat may leave two more bytes in front of it, or take the place of earlier ones.
+      // The repeat may begin up to two bytes later, or earlier, replacing literal items.
       item[1] = DeflateItem::of_byte(at[1]);
       item += repeat.begin - at;
       *item++ = DeflateItem::of_size(repeat.size);
@@ -74,7 +74,7 @@ class Deflater {
   BitWriter& out_;
   uint32_t checksum_ = 0;
   RepeatFinder finder_;
-  std::array<DeflateItem, block_items + 3> items_;  // The last step may add four.
+  std::array<DeflateItem, block_items + 3> items_;  // The last step may add four items.
 };
 
 void deflate_pieces(const Pieces& text, Deflater& deflater) {

@@ -17,7 +17,7 @@
 namespace alloy::net {
 namespace {
 
-// A quarter more bytes than level 6 for a third of its time.
+// Level 1 gives a quarter more bytes than level 6, in a third of the time.
 constexpr int deflate_level_default = 1;
 
 std::unexpected<Error> too_large(size_t size_max) {

@@ -12,10 +12,10 @@ namespace alloy::net {
 // gzip, zstd, zlib, deflate, snappy, x-snappy-framed, lz4; "" and identity leave a body as it is.
 bool is_body_encoding(std::string_view name);
 
-// Kind full as soon as there are more than `size_max` bytes; takes no more memory than that.
+// Fails with ErrorKind::full beyond `size_max` bytes, and takes no more memory than that.
 Result<std::string> unpack_body(std::string_view encoding, std::string_view body, size_t size_max);
 
-// `level` is that of the compression; 0: its default.
+// A compression `level` of 0 selects the encoding's default.
 Result<std::string> pack_body(std::string_view encoding, const Pieces& body, int level);
 
 }  // namespace alloy::net

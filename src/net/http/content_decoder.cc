@@ -15,7 +15,7 @@ namespace {
 constexpr size_t step = 32 << 10;
 // Growing costs little below this size.
 constexpr size_t large_body = 1 << 20;
-// This is the history of level 22. Only as much of it as the body fills takes memory.
+// The window of zstd's level 22. Only the part that the body fills takes memory.
 constexpr int zstd_window_log_max = 27;
 
 // gzip (RFC 1952): members one after the other.
@@ -161,8 +161,8 @@ Result<> BodySink::count(size_t size) {
   return {};
 }
 
-// A buffer that has been used before has its memory already. Freed series may fill the limit and
-// still count as room (app/used_memory.h), so a twentieth more is allowed.
+// A reused buffer already has its memory. Freed series may stay resident and still count as free
+// (app/used_memory.h), so the limit may be exceeded by 5%.
 void BodySink::keep_within(uint64_t memory_limit) {
   if (memory_limit == 0 || into_ == nullptr) return;
   resident_bytes_max_ = memory_limit + memory_limit / 20;
@@ -199,7 +199,7 @@ Result<> BodySink::write_with(size_t size, const std::function<size_t(char*, siz
   std::string& target = receive_ ? scratch_ : *into_;
   if (receive_) scratch_.clear();
   const size_t before = target.size();
-  // All the room there is gets used: resizing must not clear bytes nor copy each time.
+  // Use all spare capacity. Resizing must neither clear bytes nor copy them each time.
   TRY(make_room(target, size));
   const size_t room = std::min(target.capacity() - before, std::max(size, size_t{256} << 10));
   target.resize_and_overwrite(

@@ -15,9 +15,9 @@ namespace alloy::net {
 // Receives a body, with a limit on its size.
 class BodySink {
  public:
-  // To the end of `into`.
+  // Appends the body to `into`.
   BodySink(std::string& into, size_t size_max) : into_(&into), size_max_(limit(size_max)) {}
-  // Piece by piece to `receive`.
+  // Passes the body to `receive` piece by piece.
   BodySink(std::function<Result<>(std::string_view)> receive, size_t size_max)
       : receive_(std::move(receive)), size_max_(limit(size_max)) {}
 
@@ -42,7 +42,7 @@ class BodySink {
   uint64_t size_ = 0;
   uint64_t size_max_;
   uint64_t resident_bytes_max_ = 0;
-  uint64_t unchecked_size_max_ = UINT64_MAX;  // Memory is measured when the body grows beyond it.
+  uint64_t unchecked_size_max_ = UINT64_MAX;  // Beyond this body size, memory use is checked.
 };
 
 class ContentDecoder {
@@ -51,7 +51,7 @@ class ContentDecoder {
   virtual Result<> decode(std::string_view piece, BodySink& sink) = 0;
   // Fails when the body ended too early.
   virtual Result<> finish() = 0;
-  // Ready for the next body.
+  // Prepares the decoder for the next body.
   virtual void reset() = 0;
 };
 

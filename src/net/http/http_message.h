@@ -101,12 +101,12 @@ struct ServerRequest {
   std::string query;         // After the "?", still escaped.
   std::string host;          // The value of Host or :authority.
   std::string scheme = "http";
-  int http_major = 1;  // 1 or 2.
+  int http_major = 1;  // The major HTTP version: 1 or 2.
   Headers headers;
   std::unique_ptr<BodyReader> body = make_body("");
   std::string remote_address;      // "127.0.0.1:41234"; empty when called in-process.
   std::string client_common_name;  // From the verified client certificate.
-  StopToken stop;                  // Asked when the peer has gone or the server gives up on it.
+  StopToken stop;                  // Triggered when the peer leaves or the server aborts.
 };
 
 // The response of a handler.

@@ -10,7 +10,7 @@ constexpr size_t collected_bytes_max = 4 << 20;
 // Deflate can't compress better than this, so a larger size in the trailer is wrong.
 constexpr size_t compression_ratio_max = 1032;
 
-// Anything but the usual case goes to the decoder for streams, which finds out what it is.
+// Any unusual body is passed to the streaming decoder, which decodes it or reports the error.
 class WholeGzipDecoder final : public ContentDecoder {
  public:
   Result<> decode(std::string_view piece, BodySink& sink) override {
@@ -41,7 +41,7 @@ class WholeGzipDecoder final : public ContentDecoder {
     return stream_->decode(std::exchange(collected_, {}), *sink_);
   }
 
-  // False: nothing has been written.
+  // Returns false, with nothing written, if the body needs the streaming decoder.
   Result<bool> decode_at_once() {
     if (collected_.size() < gzip_member_bytes_min) return false;
     const size_t size = size_in_gzip_trailer(collected_);
@@ -56,7 +56,7 @@ class WholeGzipDecoder final : public ContentDecoder {
   }
 
   std::string collected_;
-  BodySink* sink_ = nullptr;  // Known with the first piece.
+  BodySink* sink_ = nullptr;  // Set when the first piece arrives.
   std::unique_ptr<ContentDecoder> stream_;
 };
 

@@ -38,7 +38,7 @@ Task<> Alarm::wait(std::shared_ptr<State> state, SteadyTime when, StopToken stop
   const Wake wake = co_await state->clock.sleep_until(when, stop);
   if (wake == Wake::stopped || !state->ring) co_return;
   state->when = SteadyTime::max();
-  // It may stop the alarm, and so end itself.
+  // The callback is copied, because it may stop the alarm, which destroys the original.
   const auto ring = state->ring;
   ring();
 }

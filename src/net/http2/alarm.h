@@ -9,7 +9,7 @@
 
 namespace alloy::net::http2 {
 
-// All calls on the strand.
+// All methods must be called on the strand.
 class Alarm {
  public:
   // `ring` is called on `strand` and looks for itself what is due.
@@ -20,7 +20,7 @@ class Alarm {
 
   // Rings at `when` at the latest, perhaps also before.
   void set(SteadyTime when);
-  // For good.
+  // Stops the alarm permanently.
   void stop();
 
  private:

@@ -14,7 +14,7 @@ class Heartbeat {
   // With the interval zero it never decides to ping.
   Heartbeat(Duration interval, Duration timeout) : interval_(interval), timeout_(timeout) {}
 
-  // Something has come in.
+  // Notes that data has arrived from the peer.
   void heard(SteadyTime now) {
     heard_ = now;
     pinged_ = SteadyTime::max();
@@ -22,7 +22,7 @@ class Heartbeat {
   Step look(SteadyTime now);
   SteadyTime next() const;
   void set_interval(Duration interval) { interval_ = interval; }
-  // A ping has been sent ahead of its time.
+  // Notes a ping that was sent before it was due.
   void pinged(SteadyTime now) { pinged_ = now; }
   bool is_waiting() const { return pinged_ != SteadyTime::max(); }
 
@@ -30,7 +30,7 @@ class Heartbeat {
   Duration interval_;
   Duration timeout_;
   SteadyTime heard_{};
-  SteadyTime pinged_ = SteadyTime::max();  // Max: no ping is on its way.
+  SteadyTime pinged_ = SteadyTime::max();  // max() while no ping is outstanding.
 };
 
 }  // namespace alloy::net::http2

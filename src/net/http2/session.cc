@@ -13,7 +13,7 @@ namespace alloy::net::http2 {
 namespace {
 
 constexpr size_t read_bytes = 256 << 10;
-// No socket has more at a time, so a larger setting would only take memory.
+// No socket delivers more in one read, so a larger setting would only waste memory.
 constexpr size_t read_bytes_max = 16 << 20;
 // After this many reads, other connections get their turn.
 constexpr int reads_max = 8;
@@ -155,7 +155,8 @@ bool Session::feed(std::string_view data) {
   data = filter_input(data);
   const bool was_waiting = heartbeat_.is_waiting();
   heartbeat_.heard(clock_.steady());
-  if (was_waiting) alarm_.set(heartbeat_.next());  // That may be before the ping's timeout.
+  // The next ping may be due before the old timeout.
+  if (was_waiting) alarm_.set(heartbeat_.next());
   is_reading_ = true;
   const ssize_t used = nghttp2_session_mem_recv(
       session_, reinterpret_cast<const uint8_t*>(data.data()), data.size());
@@ -180,9 +181,9 @@ void Session::read() {
     if (got.state == Transfer::failed) return close(socket_->problem());
     count_received(got.size);
     if (!feed({buffer, got.size})) return;
-    if (!socket_->is_secure() && got.size < size) break;  // There is no more for now.
+    if (!socket_->is_secure() && got.size < size) break;  // The socket is drained for now.
   }
-  if (socket_->has_unsent()) flush();  // TLS may have something to say for itself.
+  if (socket_->has_unsent()) flush();  // Reading may have made TLS queue data of its own.
   wait_readable();
 }
 

@@ -26,8 +26,8 @@ namespace alloy::net::http2 {
 struct SessionSettings {
   size_t head_bytes_max = 1 << 20;
   uint32_t streams_max = 1'000;          // Maximum number of streams that the peer may open.
-  uint32_t stream_window = 1 << 20;      // How much it may send in advance on one stream,
-  uint32_t connection_window = 8 << 20;  // and on all together.
+  uint32_t stream_window = 1 << 20;      // Bytes that the peer may send ahead per stream.
+  uint32_t connection_window = 8 << 20;  // Bytes that the peer may send ahead in total.
   Heartbeat heartbeat{{}, {}};
   // The maximum size of a read or write system call; 0 means a sensible default.
   size_t read_bytes = 0;
@@ -48,15 +48,15 @@ class Session : public std::enable_shared_from_this<Session> {
 
   const AnyExecutor& strand() const { return strand_; }
   bool is_open() const { return is_open_; }
-  // The reason why it was closed.
+  // Returns why the session was closed.
   const std::string& end_reason() const { return end_reason_; }
   std::optional<TlsState> tls_state() const { return socket_->tls_state(); }
-  // Ends it at once; all its streams have failed then.
+  // Closes the connection at once, which fails all its streams.
   void close(const std::string& why);
 
   // Adds a piece to what a stream sends. False if it is over.
   bool send(Stream& stream, std::shared_ptr<Outgoing> piece);
-  // No more pieces come from here.
+  // Ends the body that a stream sends.
   void end_sending(Stream& stream);
   // Sends nothing until the caller's turn on the strand is over, so that all goes out together.
   void gather_writes();
@@ -75,13 +75,13 @@ class Session : public std::enable_shared_from_this<Session> {
   bool submit_request(const std::shared_ptr<Stream>& stream, std::span<const Field> fields,
                       Follows follows);
   void submit_answer(const Stream& stream, std::span<const Field> fields, Follows follows);
-  // There is more in `out`, or nothing more will come.
+  // Call this when a stream's `out` has more data, or has ended.
   void resume(const Stream& stream);
   void reset(const Stream& stream, uint32_t error_code);
   // Sends nothing more of a stream, and lets go of this borrowed piece.
   void release(Stream& stream, const Outgoing* piece);
   Stream* find(int32_t id);
-  // Let the peer send this much more: on one stream, and on all together.
+  // These let the peer send `size` more bytes: on one stream, and on the whole connection.
   void consume(int32_t id, size_t size);
   void consume_connection(size_t size);
   // No more streams begin, and the connection closes after the last one.
@@ -98,24 +98,24 @@ class Session : public std::enable_shared_from_this<Session> {
   // Tells whether nothing at all has arrived since a request was submitted.
   bool is_silent_since(const Stream& request) const { return reads_ == request.reads_before; }
   void set_ping_interval(Duration interval);
-  // Has look() called at `when` at the latest.
+  // Schedules a call of look() at `when` at the latest.
   void look_at(SteadyTime when) { alarm_.set(when); }
 
   // Returns what nghttp2 is to read instead of the bytes that have arrived.
   virtual std::string_view filter_input(std::string_view data) { return data; }
   // Handlers for incoming data. They may send, but must not close the connection.
   virtual void receive_field(Stream& stream, std::string_view name, std::string_view value) = 0;
-  // Or trailers, when there was a head before. False if it only announces another one (1xx).
+  // Called after a head, and after trailers. Returns false for an interim response (1xx).
   virtual bool receive_head(Stream& stream) = 0;
-  // The peer can't go on until both windows have been opened again by consuming it.
+  // The data uses up the stream's and the connection's window until it is consumed.
   virtual void receive_data(Stream& stream, std::string_view data) = 0;
   virtual void receive_end(Stream& stream) = 0;
-  virtual void receive_settings() {}  // The first, which is the other side's greeting.
+  virtual void receive_settings() {}  // Called for the peer's first SETTINGS frame.
   virtual void receive_ping() {}
   virtual void receive_ping_answer() {}
   virtual void receive_goaway(std::string_view) {}
-  virtual void begin_stream(int32_t) {}   // Only for a server.
-  virtual void begin_sending(Stream&) {}  // Before each piece of send().
+  virtual void begin_stream(int32_t) {}   // Called only in a server.
+  virtual void begin_sending(Stream&) {}  // Called before each piece given to send().
   virtual void sent_data(Stream&, size_t) {}
   // A server has answered though the request isn't complete. The peer need not send the rest (RFC
   // 9113, section 8.1).
@@ -124,8 +124,8 @@ class Session : public std::enable_shared_from_this<Session> {
   virtual void violated(Violation, std::string_view /*detail*/) {}
   virtual void count_received(size_t) {}
   virtual void count_sent(size_t) {}
-  virtual void after_reading() {}  // Whatever was there has been handed on.
-  virtual void closed() = 0;       // After all streams.
+  virtual void after_reading() {}  // Called when all available input is handled.
+  virtual void closed() = 0;       // Called after all streams have closed.
   virtual bool wants_heartbeat() const { return true; }
   // Does what is due, which may be to close, and says when to look again.
   virtual SteadyTime look(SteadyTime now) = 0;

@@ -99,7 +99,7 @@ struct SessionCallbacks::Frames {
     Stream* stream = self(user).find(id);
     if (stream && !stream->is_in_refused)
       self(user).receive_data(*stream, view(data, size));
-    else  // It must not use up the window of all streams. Its own stays closed.
+    else  // Dropped data frees the connection's window, but the stream's window stays closed.
       nghttp2_session_consume_connection(session, size);
     return 0;
   }
@@ -134,7 +134,7 @@ struct SessionCallbacks::Frames {
     return 0;
   }
 
-  // Only says how much there is: send_data() takes it.
+  // Only tells nghttp2 how many bytes are ready; send_data() sends them.
   static ssize_t offer_data(nghttp2_session* session, int32_t id, uint8_t*, size_t size,
                             uint32_t* flags, nghttp2_data_source*, void* user) {
     Stream* stream = self(user).find(id);

@@ -26,7 +26,7 @@ struct Outgoing {
   const std::string own;
   const std::string prefix;
   const std::string_view body;
-  size_t taken = 0;  // Consumed bytes of both, counted by the session.
+  size_t taken = 0;  // The bytes of `prefix` and `body` that the session has consumed.
 };
 
 // Clients and servers add what they need.
@@ -57,7 +57,7 @@ struct Stream {
   std::list<std::shared_ptr<Outgoing>> out;
   size_t out_bytes = 0;
   bool is_out_ended = false;
-  bool is_out_broken = false;  // It is reset after `out`, so that the peer sees it is incomplete.
+  bool is_out_broken = false;  // Reset the stream after `out`, to mark the body as incomplete.
   Headers out_trailers;
   std::function<void()> on_writable;  // Called once, when nearly all is sent, or at the end.
 };

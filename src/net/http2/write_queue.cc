@@ -44,7 +44,7 @@ void WriteQueue::refer(std::string_view bytes, const std::shared_ptr<const void>
 void WriteQueue::disown(const void* owner) {
   const auto is_gone = [&](const auto& each) { return each.get() == owner; };
   if (std::ranges::none_of(owners_, is_gone)) return;
-  // Rare: what else waits is copied, too.
+  // This case is rare, so all unsent pieces are copied, not only this owner's.
   for (size_t i = next_; i < pieces_.size(); ++i) {
     iovec& piece = pieces_[i];
     char* const place = take_room(piece.iov_len);

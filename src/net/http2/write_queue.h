@@ -37,12 +37,12 @@ class WriteQueue {
 
   const size_t bytes_max_;
   std::vector<iovec> pieces_;
-  size_t next_ = 0;  // The first that has not been sent.
+  size_t next_ = 0;  // The index of the first unsent piece.
   size_t bytes_ = 0;
   std::vector<std::shared_ptr<const void>> owners_;
   // Copied data. Blocks never move, and the first one is kept.
   std::vector<std::unique_ptr<char[]>> blocks_;
-  size_t room_ = 0;  // In the last block.
+  size_t room_ = 0;  // The free bytes in the last block.
   char* free_ = nullptr;
 };
 

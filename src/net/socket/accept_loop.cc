@@ -40,13 +40,13 @@ Task<> accept_connections(std::shared_ptr<void> owner, tcp::acceptor* acceptor,
       acceptor->cancel(ignored);
     });
   });
-  take_connections(acceptor->native_handle());  // Those that the server hasn't taken are closed.
+  take_connections(acceptor->native_handle());  // Closes handed-over connections that nobody took.
   while (!stop.stop_requested()) {
     tcp::socket socket(acceptor->get_executor());
     error_code error;
     co_await acceptor->async_accept(socket, asio::redirect_error(asio::use_awaitable, error));
     if (error && stop.stop_requested()) break;
-    if (error) {  // Too many open files, mostly: it may pass.
+    if (error) {  // Usually too many open files, which may be temporary.
       co_await sleep_for(100ms, stop);
       continue;
     }
@@ -62,7 +62,7 @@ bool is_crowd_too_large(size_t connections) {
   constexpr uint64_t limit_bytes_per_connection = 256 << 10;
   constexpr size_t connections_min = 256;
   const uint64_t limit = program_memory_limit();
-  // The crowd stays below the level at which the requests of other clients are refused.
+  // Refuse connections before memory use reaches the level at which requests are refused.
   return limit > 0 && connections > std::max(connections_min, limit / limit_bytes_per_connection) &&
          resident_bytes() > limit / 4 * 3;
 }

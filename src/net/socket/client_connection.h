@@ -24,7 +24,7 @@ class ClientConnection {
   static Task<Result<std::unique_ptr<ClientConnection>>> connect(Destination destination,
                                                                  SteadyTime deadline,
                                                                  StopToken stop);
-  // Takes the first that answers, as open_stream() does.
+  // Connects to the first destination that answers, as open_stream() does.
   static Task<Result<std::unique_ptr<ClientConnection>>> connect_to_any(
       std::vector<Destination> destinations, SteadyTime deadline, StopToken stop);
   virtual ~ClientConnection() = default;
@@ -42,9 +42,9 @@ class ClientConnection {
   virtual void end_sending() = 0;
   // Fails if a transfer has met an alert with which the peer has ended TLS.
   virtual Result<> check_alert() const = 0;
-  // None without TLS.
+  // Returns nothing for a connection without TLS.
   virtual std::optional<TlsState> tls_state() const = 0;
-  // Fails once for a reset that no transfer has reported: reads show none after the peer's end.
+  // Reports, once, a reset that no read or write has seen. Reads miss one after the peer's EOF.
   virtual Result<> check_reset() = 0;
 };
 

@@ -20,10 +20,10 @@ class Deadline {
   Deadline(const Deadline&) = delete;
   Deadline& operator=(const Deadline&) = delete;
 
-  // From now; zero: no limit.
+  // Sets the limit, counted from now. Zero means no limit.
   void set(Duration limit);
   void clear();
-  // For good: `on_expired` is never called again.
+  // Stops the timer permanently: `on_expired` is never called again.
   void stop();
 
  private:

@@ -10,7 +10,7 @@ namespace alloy::net {
 struct Destination {
   std::string address;  // An IP address; see net/socket/dns.h for names.
   uint16_t port = 0;
-  // The path, or an abstract name behind a zero, to connect to in place of the above.
+  // If set, the socket to connect to instead: a path, or a NUL and an abstract name.
   std::string unix_socket;
   std::string source_address;  // The IP address to come from; empty: the system chooses.
   bool operator==(const Destination&) const = default;

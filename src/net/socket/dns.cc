@@ -29,8 +29,8 @@ std::unexpected<Error> lookup_error(const std::string& name, std::string_view wh
   return fail(fmt::format("lookup {} on {}: {}", name, name_server(), why), kind);
 }
 
-// An IP address in place of a name, as the system would spell it; none for what has to be looked
-// up.
+// Returns the canonical form of a host that is an IP address, or nothing for a name that has to be
+// looked up.
 std::optional<std::string> literal_address(const std::string& host, AddressFamily family) {
   for (const int kind : {AF_INET, AF_INET6}) {
     if (family == (kind == AF_INET ? AddressFamily::v6 : AddressFamily::v4)) continue;
@@ -83,7 +83,7 @@ Result<DnsAnswer> query(const std::string& name, int type,
   const int why = state.res_h_errno;
   res_nclose(&state);
   if (size < 0) {
-    if (why == NO_DATA) return DnsAnswer();  // The name is there, but none of these records.
+    if (why == NO_DATA) return DnsAnswer();  // The name has no records of this type.
     const bool is_missing = why == HOST_NOT_FOUND;
     return lookup_error(name, is_missing ? "no such host" : "server misbehaving",
                         is_missing ? ErrorKind::not_found : ErrorKind::failed);
@@ -168,7 +168,7 @@ std::vector<std::string> names_in_hosts(std::string_view hosts, std::string_view
 
 Result<DnsAnswer> parse_dns_reply(std::string_view reply) {
   DnsReader reader(reply);
-  reader.bytes(4);  // Id and flags: the resolver has looked at them.
+  reader.bytes(4);  // Skip the id and flags, which the resolver has checked.
   const uint16_t questions = reader.u16();
   const uint16_t answers = reader.u16();
   reader.bytes(4);
@@ -180,7 +180,7 @@ Result<DnsAnswer> parse_dns_reply(std::string_view reply) {
   for (unsigned i = 0; i < answers && !reader.is_broken(); ++i) {
     reader.labels();
     const uint16_t type = reader.u16();
-    reader.bytes(6);  // Class and time to live.
+    reader.bytes(6);  // Skip the class and time to live.
     const uint16_t size = reader.u16();
     const size_t begin = reader.at();
     if (reader.bytes(size).size() != size) break;

@@ -13,7 +13,7 @@ namespace alloy::net {
 enum class AddressFamily : unsigned char { any, v4, v6 };
 
 struct SrvRecord {
-  std::string target;  // Without the final dot.
+  std::string target;  // The host name, without the final dot.
   uint16_t port = 0;
   uint16_t priority = 0;
   uint16_t weight = 0;
@@ -33,25 +33,25 @@ std::string name_server();
 // `blocking` is where the waiting happens (Executor::blocking()). Kind not_found: no such host.
 Task<Result<std::vector<std::string>>> lookup_host(AnyExecutor blocking, std::string host,
                                                    AddressFamily family = AddressFamily::any);
-// The same, but it blocks.
+// Like lookup_host(), but blocks the calling thread.
 Result<std::vector<std::string>> lookup_host_now(const std::string& host, AddressFamily family);
-// These ask the DNS only, for the name as it stands. One that exists without such records has an
-// empty answer; kind not_found: there is no such name.
+// These functions only query the DNS, without a search list. A name without such records gives an
+// empty answer; a name that doesn't exist fails with ErrorKind::not_found.
 Task<Result<std::vector<std::string>>> lookup_addresses(AnyExecutor blocking, std::string name,
                                                         AddressFamily family);
-// The names of an address as Go's net.LookupAddr() has them: all that /etc/hosts says or, if it
-// says nothing, the DNS. Those with a dot end with one.
+// Returns the names of an address like Go's net.LookupAddr(): from /etc/hosts or, if it has none,
+// from the DNS. A name that contains a dot also ends with one.
 Task<Result<std::vector<std::string>>> lookup_names(AnyExecutor blocking, std::string address);
 Task<Result<std::vector<SrvRecord>>> lookup_srv(AnyExecutor blocking, std::string name);
 // Like lookup_srv(), but completes the name with the search list of resolv.conf.
 Task<Result<std::vector<SrvRecord>>> search_srv(AnyExecutor blocking, std::string name);
-// The name of this machine as the names of its addresses have it, or its short one.
+// Returns this machine's name by a reverse lookup of its addresses, or else its host name.
 Task<std::string> lookup_own_name(AnyExecutor blocking);
 Task<Result<std::vector<MxRecord>>> lookup_mx(AnyExecutor blocking, std::string name);
 Task<Result<std::vector<std::string>>> lookup_ns(AnyExecutor blocking, std::string name);
 
-// The answer section of a DNS reply: what lookup_* make of it. Separate, so that garbage can be
-// thrown at it.
+// The parsed answer section of a DNS reply. The parser is public, so that it can be tested with
+// malformed input.
 struct DnsAnswer {
   std::vector<std::string> addresses;
   std::vector<SrvRecord> srv;

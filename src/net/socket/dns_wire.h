@@ -12,9 +12,9 @@ namespace alloy::net {
 
 struct DnsQuestion {
   uint16_t id = 0;
-  std::string name;  // With or without the final dot.
+  std::string name;  // The name may have a final dot.
   uint16_t type = 0;
-  uint16_t number = 1;  // The class.
+  uint16_t number = 1;  // The DNS class; 1 is IN.
   bool asks_recursion = true;
 };
 
@@ -38,7 +38,7 @@ class DnsReader {
   std::vector<std::string> labels();
 
  private:
-  std::string_view message_;  // The caller owns it.
+  std::string_view message_;  // The caller owns the message.
   size_t at_ = 0;
   bool is_broken_ = false;
 };

@@ -1,5 +1,5 @@
-// Finds out which ports somebody needs that are in use. On an executor that has this service, a
-// bind to such a port is noted, and gets a socket that nobody knows of in its place.
+// Finds out in a dry run which of the needed ports are in use. On an executor with this service, a
+// bind to such a port is recorded, and gets a substitute socket that no client knows.
 #pragma once
 
 #include <string>
@@ -16,12 +16,12 @@
 
 namespace alloy::net {
 
-// From any thread.
+// This class is thread-safe.
 class DryRunPorts final : public boost::asio::execution_context::service {
  public:
   struct RefusedBind {
     std::string port;  // "tcp 4317" or "unix /a". It is empty if the address is wrong or forbidden.
-    std::string host;  // It is empty for all addresses.
+    std::string host;  // Empty means all addresses.
     Error error;
 
     bool overlaps(const RefusedBind& other) const {
@@ -36,7 +36,7 @@ class DryRunPorts final : public boost::asio::execution_context::service {
   static DryRunPorts& add_to(const AnyExecutor& executor) {
     return boost::asio::use_service<DryRunPorts>(context_of(executor));
   }
-  // Returns null for an executor whose binds are meant.
+  // Returns null for an executor that isn't doing a dry run.
   static DryRunPorts* of(const AnyExecutor& executor) {
     return boost::asio::has_service<DryRunPorts>(context_of(executor)) ? &add_to(executor)
                                                                        : nullptr;
@@ -46,14 +46,14 @@ class DryRunPorts final : public boost::asio::execution_context::service {
     const MutexLock lock(mutex_);
     refused_.push_back(std::move(refused));
   }
-  // Returns false if it has been noted before.
+  // Returns false if the port has been noted before.
   bool note_bound(BoundPort where) {
     const MutexLock lock(mutex_);
     if (contains(bound_, where)) return false;
     bound_.push_back(std::move(where));
     return true;
   }
-  // These two return what has been noted since their last call.
+  // take_bound() and take() return the binds that were noted since their last call.
   std::vector<BoundPort> take_bound() {
     const MutexLock lock(mutex_);
     return std::exchange(bound_, {});

@@ -12,9 +12,9 @@
 namespace alloy::net {
 namespace {
 
-// Each holds a thread for blocking calls as long as the name server is silent.
+// Each lookup occupies a thread for blocking calls until the name server answers.
 constexpr size_t lookups_max = 4;
-// As in Grafana Alloy.
+// Results are cached for as long as in Grafana Alloy.
 constexpr Duration lifetime = 5min;
 constexpr Duration lifetime_of_failure = 1min;
 
@@ -24,13 +24,13 @@ struct HostNames::State {
   struct Entry {
     std::shared_ptr<const Names> names = std::make_shared<const Names>();
     SteadyTime fresh_until = SteadyTime::min();
-    bool is_wanted = false;  // It waits for its look-up or for the answer.
+    bool is_wanted = false;  // A lookup of the address is queued or running.
     std::vector<std::shared_ptr<Event>> waiting;
   };
 
   explicit State(Options given) : options(std::move(given)) {}
 
-  // Returns the event to wait for if that is worthwhile.
+  // Queues a lookup. Returns an event to wait for, or null if waiting isn't worthwhile.
   std::shared_ptr<Event> want(const std::string& address, Entry& entry) REQUIRES(mutex);
   void take(const std::string& address, Result<Names> found, Duration took);
   static Task<> work(std::shared_ptr<State> self);

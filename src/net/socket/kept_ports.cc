@@ -26,9 +26,9 @@ struct KeptSocket {
   const KeptPorts* keeper = nullptr;
   BoundPort where;
   int descriptor = -1;
-  int original = -1;  // Nobody gets the socket while its server has this descriptor open.
-  std::optional<PassedConnection> connection = {};  // It stands in place of the descriptors.
-  bool is_passed_over = false;  // A new socket has its number, with another protocol or address.
+  int original = -1;  // The old server's descriptor; the socket isn't given out until it closes.
+  std::optional<PassedConnection> connection = {};  // If set, it replaces the descriptors.
+  bool is_passed_over = false;  // A new socket has this port, with another protocol or address.
 
   void close() const {
     if (!connection) ::close(descriptor);
@@ -132,7 +132,7 @@ size_t count_listeners(std::string_view port) {
   const std::string_view protocol = port.substr(0, port.find(' '));
   const auto number = parse_integer(port.substr(protocol.size() + 1));
   if (!number) return 0;
-  // A line has the own address and port, those of the peer, and the state.
+  // A line of the table has the local address and port, the peer's, and the state.
   const std::string own_port = fmt::format(":{:04X} 0", *number);
   const std::string_view without_peer = protocol == "tcp" ? ":0000 0A " : ":0000 07 ";
   size_t count = 0;
@@ -191,7 +191,7 @@ Task<> KeptPorts::keep_closed_by(Task<> closing) {
 }
 
 Task<> KeptPorts::wait_until_taken(StopToken stop) const {
-  // Nobody is likely to want a socket that was passed over, and its senders write into the void.
+  // A socket that was passed over is unlikely to be taken, and data sent to it would be lost.
   const auto keeps_any_after = [this](Duration waited) {
     KeptSockets& kept = kept_sockets();
     const MutexLock lock(kept.mutex);

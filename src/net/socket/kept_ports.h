@@ -9,8 +9,8 @@
 namespace alloy::net {
 
 struct BoundPort {
-  std::string port;  // "tcp 4317"
-  std::string host;  // It is empty for all addresses.
+  std::string port;  // The protocol and port, such as "tcp 4317".
+  std::string host;  // Empty means all addresses.
   bool operator==(const BoundPort&) const = default;
 };
 
@@ -22,14 +22,14 @@ class KeptPorts {
   KeptPorts(const KeptPorts&) = delete;
   KeptPorts& operator=(const KeptPorts&) = delete;
 
-  // Keeps the socket of the process that listens there open after its server has closed it.
+  // Keeps this process's listening socket at `where` open after its server has closed it.
   void keep(const BoundPort& where);
   // Keeps all listening sockets that are closed by the end of this task.
   Task<> keep_closed_by(Task<> closing);
   // Some components only listen once they run. This waits for them, but only for a few seconds.
   Task<> wait_until_taken(StopToken stop) const;
 
-  // Returns the kept descriptor for this address, or -1. It closes those that are in its way.
+  // Returns the kept descriptor for this address, or -1. Closes kept sockets that conflict.
   static int take(const BoundPort& wanted);
   // Every socket that is bound for a server is noted here.
   static void note_given(int descriptor, BoundPort where);

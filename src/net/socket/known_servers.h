@@ -19,7 +19,7 @@ class KnownServers {
   // `address` is like "127.0.0.1:80" or "[::1]:80". Others are ignored.
   void learn(const std::string& host, std::string_view address);
   void forget(const std::string& host) { servers_.erase(host); }
-  // None if it was never known, or so long ago that the name may belong to another address.
+  // Returns a host's address, or nothing if it is unknown or may be out of date.
   std::optional<boost::asio::ip::tcp::endpoint> find(const std::string& host) const;
 
  private:
@@ -29,7 +29,7 @@ class KnownServers {
   };
 
   std::map<std::string, Server> servers_;
-  size_t clean_at_ = 64;  // With so many servers, those that are too old are removed.
+  size_t clean_at_ = 64;  // When this many servers are stored, old ones are removed.
 };
 
 }  // namespace alloy::net

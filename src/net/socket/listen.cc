@@ -73,7 +73,7 @@ Result<std::vector<typename Protocol::endpoint>> endpoints_of(const AnyExecutor&
     return fail(
         fmt::format("listen {}: lookup {}: no such host", name_of<Protocol>(), address.host));
   }
-  // Like Go: one address, IPv4 preferred.
+  // Like Go, listen on only one address of the name, preferably IPv4.
   for (const auto& entry : found) {
     if (entry.endpoint().address().is_v4()) return std::vector{entry.endpoint()};
   }
@@ -97,14 +97,14 @@ Result<> bind_to(Socket& socket, const typename Protocol::endpoint& endpoint,
   socket.bind(endpoint, error);
   TRY(step("bind"));
   if constexpr (std::is_same_v<Protocol, tcp>) {
-    keep_alive(socket.native_handle());  // Accepted sockets inherit it.
-    // A refused reload would lose what clients have sent. They connect once a server has the
-    // socket.
+    keep_alive(socket.native_handle());  // Accepted sockets inherit this setting.
+    // In a dry run, clients are kept out until a server has the socket, because a refused reload
+    // would lose what they have sent.
     if (DryRunPorts::of(socket.get_executor()) != nullptr) seal_socket(socket.native_handle());
     socket.listen(asio::socket_base::max_listen_connections, error);
     TRY(step("listen"));
   }
-  // Only for a descriptor that it was given does Asio expect a duplicate, as KeptPorts makes it.
+  // KeptPorts duplicates descriptors, and Asio only expects that of one given to assign().
   socket.assign(endpoint.protocol(), socket.release(error), error);
   return step("socket");
 }
@@ -115,7 +115,7 @@ BoundPort bound_port_of(const typename Protocol::endpoint& endpoint) {
           .host = endpoint.address().is_unspecified() ? "" : endpoint.address().to_string()};
 }
 
-// The first of the endpoints that works: without IPv6 in the kernel, IPv4 will do.
+// Binds the first endpoint that works, so a kernel without IPv6 falls back to IPv4.
 template <class Protocol, class Socket>
 Result<Socket> open(const AnyExecutor& executor, const std::string& address) {
   TRY(const auto endpoints, endpoints_of<Protocol>(executor, address));

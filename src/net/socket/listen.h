@@ -30,7 +30,7 @@ bool is_kept_for_successor(int socket);
 // TCP socket needs it.
 void keep_alive(int socket);
 
-// "127.0.0.1:80", "[::1]:80". An IPv4 peer of a socket for both families is shown as what it is.
+// Returns "127.0.0.1:80" or "[::1]:80". An IPv4-mapped address is shown as IPv4.
 std::string endpoint_text(const boost::asio::ip::address& address, uint16_t port);
 
 }  // namespace alloy::net

@@ -1,4 +1,4 @@
-// Looks up hosts for those who can't wait for as long as the system's resolver does.
+// Looks up hosts with a deadline, for callers that can't wait for the system's resolver.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ Task<Result<std::vector<std::string>>> lookup_host_until(AnyExecutor blocking, s
                                                          AddressFamily family, SteadyTime deadline,
                                                          StopToken stop);
 
-// The same for a caller without threads for blocking calls: the look-up gets one of its own.
+// This overload starts a thread for the lookup, for callers without threads for blocking calls.
 Task<Result<std::vector<std::string>>> lookup_host_until(std::string host, SteadyTime deadline,
                                                          StopToken stop);
 

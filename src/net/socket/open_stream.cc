@@ -18,8 +18,8 @@ using boost::system::error_code;
 
 namespace {
 
-// The next destination is tried after this time, or after the longer one if the last has at least
-// taken the connection.
+// The next destination is tried after the first delay, or after the second if the latest attempt
+// has at least connected.
 constexpr Duration overlap_after = 250ms;
 constexpr Duration overlap_after_connected = 2s;
 constexpr size_t proxy_answer_bytes_max = 16 << 10;
@@ -173,7 +173,7 @@ class Race : public std::enable_shared_from_this<Race> {
     co_return co_await stream.start_tls(options_.tls, options_.host, options_.protocols);
   }
 
-  // Of all failures, that of the attempt that came farthest says the most.
+  // If all attempts failed, the error of the one that got farthest is the most useful.
   Opened outcome(Wake wake) const {
     if (winner_) return {.stream = attempts_[*winner_].stream, .destination = *winner_};
     if (wake == Wake::stopped) return {.stream = fail("context canceled", ErrorKind::stopped)};
@@ -192,7 +192,7 @@ class Race : public std::enable_shared_from_this<Race> {
   const AnyExecutor strand_;
   const std::vector<Destination> destinations_;
   const OpenOptions options_;
-  std::vector<Attempt> attempts_;  // They never move.
+  std::vector<Attempt> attempts_;  // The elements never move in memory.
   size_t running_ = 0;
   std::optional<size_t> winner_;
   bool is_over_ = false;

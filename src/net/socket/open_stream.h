@@ -17,9 +17,9 @@ struct OpenOptions {
   // The "host:port" that a proxy at the destination should connect to; empty if there is no proxy.
   std::string behind_proxy;
   Headers proxy_headers;
-  std::shared_ptr<const TlsClientContext> tls;  // Null: plain.
-  std::string host;                             // To ask for and to verify.
-  std::string protocols;                        // To offer, in the format of ALPN.
+  std::shared_ptr<const TlsClientContext> tls;  // Null means no TLS.
+  std::string host;                             // The name for SNI and verification.
+  std::string protocols;                        // The protocols to offer, in ALPN's format.
 };
 
 struct Opened {
@@ -28,9 +28,9 @@ struct Opened {
   // Errors read like Go's ("dial tcp 127.0.0.1:1: connect: connection refused"). Their kinds are
   // timeout, stopped, invalid and failed.
   Result<std::shared_ptr<SocketStream>> stream;
-  size_t destination = 0;  // The one that has answered, or that the error is about.
+  size_t destination = 0;  // The index of the destination that answered or that the error is about.
   Stage stage = Stage::connecting;
-  bool is_refused = false;  // Nobody listens there.
+  bool is_refused = false;  // The connection was refused.
 };
 
 // Tries the destinations in their order. The next one is tried as soon as one has failed, or has

@@ -162,7 +162,7 @@ void SocketStream::prepare() {
   const auto peer = socket_.remote_endpoint(error);
   remote_address_ = address_text(peer, error);
   socket_.native_non_blocking(true, error);
-  const int on = 1;  // Means nothing to a unix socket.
+  const int on = 1;  // A unix socket ignores TCP_NODELAY.
   ::setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
@@ -210,7 +210,7 @@ Task<Result<>> SocketStream::shake_hands(std::shared_ptr<const void> ticket) {
     ERR_clear_error();
     const Transfer state = tls_outcome(SSL_do_handshake(tls_->ssl.get())).state;
     const std::string why = state == Transfer::ended ? "EOF" : problem_;
-    // After a failure this is the alert that tells the peer why.
+    // If the handshake failed, this sends the alert that tells the peer why.
     const Transferred sent = co_await write_all({});
     if (state == Transfer::failed || state == Transfer::ended) co_return fail(why);
     if (sent.state == Transfer::failed) co_return fail(problem_);
@@ -390,7 +390,7 @@ void SocketStream::end_sending() {
 
 void SocketStream::close() {
   ++cancellations_;
-  if (tls_) tls_->bytes.socket = -1;  // The number may soon belong to another socket.
+  if (tls_) tls_->bytes.socket = -1;  // The descriptor may soon be reused.
   error_code ignored;
   socket_.close(ignored);
 }

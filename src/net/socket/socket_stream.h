@@ -27,8 +27,8 @@ class TlsClientContext;
 class TlsContext;
 
 enum class Transfer : uint8_t {
-  done,    // Some bytes, perhaps not all.
-  waits,   // None: wait for the socket.
+  done,    // Some bytes were transferred, perhaps not all.
+  waits,   // Nothing was transferred; wait for the socket.
   ended,   // The peer has finished sending.
   failed,  // The connection is broken; see problem().
 };
@@ -38,12 +38,12 @@ struct Transferred {
   size_t size = 0;
 };
 
-// All calls come from its strand; at most one reader and one writer wait at a time.
+// All calls must come from the stream's strand. At most one reader and one writer may wait.
 class SocketStream {
  public:
   using Socket = boost::asio::generic::stream_protocol::socket;
 
-  // It is still to be connected.
+  // Creates a stream that isn't connected yet.
   explicit SocketStream(const AnyExecutor& strand);
   // The socket has been accepted.
   SocketStream(AnyExecutor strand, Socket socket);
@@ -53,14 +53,14 @@ class SocketStream {
 
   // The socket may have been opened and bound before.
   Task<boost::system::error_code> connect(Socket::endpoint_type endpoint);
-  // From here on everything goes through TLS. It fails with the kind timeout after that time.
+  // Does the server's TLS handshake. Fails with ErrorKind::timeout if it takes too long.
   Task<Result<>> accept_tls(std::shared_ptr<TlsContext> context, Duration timeout);
-  // The same for a client, which offers `protocols` (in the format of ALPN) and waits until the
-  // stream is closed.
+  // Does the client's TLS handshake, offering `protocols` (in ALPN's format). It has no timeout:
+  // closing the stream ends the wait.
   Task<Result<>> start_tls(std::shared_ptr<const TlsClientContext> context, std::string host,
                            std::string protocols);
 
-  // Goes on with the connection of a stream on which nobody waits, including its TLS.
+  // Takes over the connection and TLS state of `former`, on which nobody may be waiting.
   void take_over(SocketStream& former);
 
   Transferred read(char* data, size_t size);
@@ -72,11 +72,11 @@ class SocketStream {
   bool may_have_records() const;
   // Tells whether TLS still has to send something. If so, write again, if only without data.
   bool has_unsent() const;
-  // These call once, when reading or writing is worth another try, or the stream has been closed.
+  // These call `resume` once, when reading or writing is worth a retry or the stream closes.
   void when_readable(std::function<void()> resume);
   void when_writable(std::function<void()> resume);
 
-  // These wait until there is something else to report than `waits`.
+  // Unlike read() and write(), these wait instead of returning Transfer::waits.
   Task<Transferred> read_some(char* data, size_t size);
   Task<Transferred> write_some(std::span<const iovec> pieces);
   Task<Transferred> write_all(std::string_view data);
@@ -101,7 +101,7 @@ class SocketStream {
   std::string_view protocol() const;
   // The name in the peer's certificate, if it could be verified.
   std::string peer_common_name() const;
-  // None without TLS.
+  // Returns nothing for a connection without TLS.
   std::optional<TlsState> tls_state() const;
 
  private:

@@ -15,8 +15,8 @@ namespace alloy::net {
 
 class StoppingServers {
  public:
-  // A server has one while it runs. `revoke` must make it take nothing more from its clients, and
-  // may be called on any thread.
+  // A running server holds a Member. `revoke` must make the server accept nothing more from its
+  // clients, and may be called on any thread.
   class Member {
    public:
     Member(StopToken stop, std::function<void()> revoke)
@@ -29,7 +29,7 @@ class StoppingServers {
     const std::stop_callback<std::function<void()>> on_stop_;
   };
 
-  // Concerns the servers that have been asked to stop until now.
+  // Ends the grace period of all servers that have been asked to stop so far.
   static void revoke_all() { of_process().renew().request_stop(); }
 
  private:

@@ -31,7 +31,7 @@ void close_connection(Transport& transport) {
   transport.close();
 }
 
-// The binding fails to compile if a field is added.
+// The structured binding stops compiling if a field is added, so none can be forgotten.
 auto fields_of(const TlsServerOptions& tls) {
   const auto& [a, b, c, d, e, f, g, h, i, j, k] = tls;
   return std::tie(a, b, c, d, e, f, g, h, i, j, k);
@@ -63,12 +63,12 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   tcp::acceptor acceptor;
   FreshTls tls{options.logger};
   std::string address;
-  StopSource closing;  // It ends the connections that a stop has left open.
+  StopSource closing;  // Ends the connections that are still open after a stop.
   std::optional<BoundPort> port = listening_port_of(acceptor.native_handle());
   std::once_flag decided;
   bool hands_over = false;
 
-  // The first answer holds, so that all callers agree.
+  // The decision is made once, so that all callers agree.
   bool is_handing_over() {
     std::call_once(decided, [this] { hands_over = port && is_changing_hands(*port); });
     return hands_over;
@@ -88,7 +88,7 @@ Task<> StreamServer::State::serve_one(std::shared_ptr<State> self, tcp::socket s
   const AnyExecutor strand = co_await asio::this_coro::executor;
   const auto transport = Transport::create(strand, std::move(socket), self->tls.current());
   if (kept != nullptr) transport->stream()->take_over(*kept);
-  // A handshake can't be passed on, but may end with what has arrived.
+  // A handshake can't be handed over, but may still finish with the data that has arrived.
   const auto is_served = std::make_shared<bool>(false);
   const auto on_strand = [weak = std::weak_ptr(transport), strand](auto act) {
     return [weak, strand, act] {
@@ -157,7 +157,7 @@ void StreamServer::hand_over(Transport& transport) const {
 Task<> StreamServer::run(StopToken stop) {
   const auto state = state_;
   TaskGroup group(state->executor);
-  // The file goes at once: later, it may be that of the next server.
+  // Delete the socket file now, because later it may belong to the next server.
   const std::stop_callback on_stop(stop, [state] {
     if (!state->options.unix_socket.empty()) ::unlink(state->options.unix_socket.c_str());
   });

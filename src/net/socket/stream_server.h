@@ -22,9 +22,9 @@ bool is_same_tls(const std::optional<TlsServerOptions>& left,
 
 struct StreamServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
-  std::string unix_socket;                     // A path to listen on in place of the above.
+  std::string unix_socket;                     // If set, it replaces `listen_address`.
   std::optional<TlsServerOptions> tls;
-  Logger logger = {};                 // It hears of files of certificates that can't be read again.
+  Logger logger = {};                 // Logs certificate files that fail to reload.
   unsigned connections_max = 10'000;  // Further connections are refused.
   Duration handshake_timeout = 30s;
   // Called for each refused connection, with the reason as in the metrics ("too_many_connections",
@@ -55,9 +55,9 @@ class StreamServer {
 
   // Tells after a stop whether the next server on this port may go on with the connections.
   bool is_handing_over() const;
-  // Leaves the connection and its unread data to that server.
+  // Leaves the connection and its unread data to the next server on this port.
   void hand_over(Transport& transport) const;
-  // Lets reads give what has arrived, and then the end.
+  // Makes reads return the data that has already arrived, and then the end of input.
   static void end_input(Transport& transport);
 
  private:

@@ -8,7 +8,7 @@
 
 namespace alloy::net {
 
-// From any thread. For one request at a time.
+// This class is thread-safe. It serves one request at a time.
 class Throttle {
  public:
   // If hundreds of bodies may be held back at once, each gets small buffers under a memory limit.
@@ -30,7 +30,7 @@ class Throttle {
     const MutexLock lock(mutex_);
     return is_closed_;
   }
-  // For the client: what to do when it opens; must not block, nor call the throttle. Null: nothing.
+  // Sets a callback, or null, for when the throttle opens. It must not block or call the throttle.
   void set_resume(std::function<void()> resume) {
     const MutexLock lock(mutex_);
     resume_ = std::move(resume);

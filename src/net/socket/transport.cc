@@ -23,10 +23,10 @@ namespace {
 // The timeout for reading the rest of the data.
 constexpr Duration linger_timeout = 1s;
 constexpr size_t goodbye_bytes_max = 256 << 10;
-// The system keeps back at most this much until the rest has come.
+// The kernel buffers at most this much of the expected data before it wakes the reader.
 constexpr size_t kept_back_max = 1 << 20;
-// And not for longer, because the peer may be slow. Besides, Linux before 4.18 has no room for it.
-// A shorter time would cost more: the timer wakes a thread about once in this time.
+// Limits that wait, since the peer may be slow, and Linux before 4.18 has no room for the data. A
+// shorter time would cost more: the timer wakes a thread about once in this time.
 constexpr Duration kept_back_time_max = 250ms;
 
 std::unexpected<Error> timed_out(std::string_view step) {
@@ -109,7 +109,7 @@ class TimedStream final : public Transport {
 
   void cancel() override { stream_->cancel(); }
 
-  // The last owner may be on another strand, so no timer may be left.
+  // The timers are stopped here, because the destructor may run on another strand.
   void close() override {
     stream_->close();
     read_deadline_.stop();

@@ -25,21 +25,21 @@ class Transport {
 
   // Fails with kind timeout or failed; nothing can be done then but to close.
   virtual Task<Result<>> handshake(Duration timeout) = 0;
-  // At least one byte; 0 when the peer has finished sending. Timeout zero: none.
+  // Reads at least one byte, or 0 once the peer has finished. A zero timeout means no limit.
   virtual Task<Result<size_t>> read(char* data, size_t size, Duration timeout) = 0;
-  // The same for data of known size: waits until all of it has come, rather than for its first
-  // bytes. Returns less if the peer is slow or has finished.
+  // Like read(), but waits for all `size` bytes rather than for the first ones. Returns fewer if
+  // the peer is slow or has finished.
   virtual Task<Result<size_t>> read_whole(char* data, size_t size, Duration timeout) = 0;
   // Returns when stream()->read() is worth a try, and takes no memory for the data until then.
   virtual Task<Result<>> wait_for_data(Duration timeout) = 0;
-  // All of both; the peer must take something each `timeout`.
+  // Writes both texts completely. Fails if the peer accepts nothing for `timeout`.
   virtual Task<Result<>> write(std::string_view first, std::string_view second,
                                Duration timeout) = 0;
   // Says goodbye and closes. Lingering first reads what the peer is still sending, for a moment:
   // otherwise the connection would be reset, and the reset could overtake our answer.
   enum class Goodbye : unsigned char { plain, lingering };
   virtual Task<> shut_down(Goodbye goodbye) = 0;
-  // Ends a read or write in progress; that fails.
+  // Makes a read or write in progress fail.
   virtual void cancel() = 0;
   virtual void close() = 0;
 

@@ -33,7 +33,7 @@ struct UdpClient::State {
   udp::socket socket;
   asio::steady_timer timer;
   std::string peer;
-  // Takes datagrams. It isn't filled with zeros, so that only what they need is ever touched.
+  // The receive buffer isn't zeroed, so that only the pages that datagrams need are touched.
   std::unique_ptr<char[]> buffer = std::make_unique_for_overwrite<char[]>(datagram_size_max);
 };
 
@@ -71,8 +71,8 @@ Result<> UdpClient::send(std::string_view datagram) {
 }
 
 Task<Result<std::string>> UdpClient::receive(SteadyTime deadline, StopToken stop) {
-  // Both callbacks may come when this has returned, and find another receive() at work: they end
-  // only their own.
+  // The timer and stop callbacks may run after this call has returned. They must not end a later
+  // receive().
   const auto state = state_;
   const auto is_over = std::make_shared<bool>(false);
   bool is_expired = false;

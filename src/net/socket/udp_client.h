@@ -23,7 +23,7 @@ class UdpClient {
 
   // Errors are those of earlier datagrams, too: "write udp 127.0.0.1:53: connection refused".
   Result<> send(std::string_view datagram);
-  // The next datagram of the peer. Kinds timeout and stopped.
+  // Waits for the peer's next datagram. Fails with ErrorKind::timeout or stopped.
   Task<Result<std::string>> receive(SteadyTime deadline, StopToken stop);
 
  private:

@@ -28,7 +28,7 @@ struct UdpSocket::State {
 
 namespace {
 
-// An IPv4 sender on a socket of both families is shown as what it is.
+// Returns the sender's address. An IPv4-mapped address is shown as IPv4.
 std::string sender_text(const udp::endpoint& sender) {
   const auto address = sender.address();
   if (address.is_v6() && address.to_v6().is_v4_mapped())

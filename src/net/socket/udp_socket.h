@@ -24,11 +24,11 @@ class UdpSocket {
 
   struct Datagram {
     size_t size = 0;
-    std::string sender;  // The address alone.
+    std::string sender;  // The IP address, without the port.
     uint16_t sender_port = 0;
   };
-  // Waits for the next one; what is beyond `size` is lost. After a stop, it returns those that had
-  // arrived, and then the kind stopped. One call at a time, from a coroutine on a strand.
+  // Waits for the next datagram, and cuts it to `size`. After a stop, it returns those already
+  // there, then ErrorKind::stopped. One call at a time, from a coroutine on a strand.
   Task<Result<Datagram>> receive(char* data, size_t size, StopToken stop);
   // Returns a datagram that has already arrived, without waiting. Its size is 0 and it has no
   // sender if there is none.

@@ -15,7 +15,7 @@ class CaCertificates {
  public:
   // Takes each certificate of a PEM text. Other blocks and damaged ones are skipped, as in Go.
   explicit CaCertificates(std::string_view pem);
-  // Those of system_ca_certificates(), which are read once.
+  // Returns the system's CA certificates, which are read only once.
   static std::shared_ptr<const CaCertificates> of_system();
 
   bool is_empty() const { return by_subject_.empty(); }
@@ -27,7 +27,7 @@ class CaCertificates {
  private:
   void add(std::string_view certificate);
 
-  std::multimap<unsigned long, std::string> by_subject_;  // The key is a hash.
+  std::multimap<unsigned long, std::string> by_subject_;  // The key is a hash of the subject.
 };
 
 // Returns the certificates (PEM) that the system trusts, from where Go finds them: the first bundle

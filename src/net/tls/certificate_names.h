@@ -9,12 +9,12 @@ struct x509_st;
 
 namespace alloy::net {
 
-// Says where a certificate has a host.
+// Says in which part of a certificate a host name was found.
 enum class NameMatch : unsigned char {
   none,
   listed,
-  // It is the common name of a certificate that lists no host names. Go has given that up, but many
-  // private certificates are still like this.
+  // The host is the common name of a certificate that lists no host names. Go no longer accepts
+  // that, but many private certificates are still like this.
   subject,
 };
 

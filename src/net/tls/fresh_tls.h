@@ -11,7 +11,7 @@
 
 namespace alloy::net {
 
-// From any thread.
+// This class is thread-safe.
 class FreshTls {
  public:
   explicit FreshTls(Logger logger, Clock& clock = real_clock())
@@ -22,7 +22,7 @@ class FreshTls {
   // Returns the current certificates. The old ones are kept while the new ones can't be read, and
   // each new reason is logged.
   std::shared_ptr<TlsContext> current();
-  // Returns them without a look at their files.
+  // Returns the certificates that were read last, without checking their files.
   std::shared_ptr<TlsContext> last() const;
 
  private:

@@ -23,7 +23,7 @@ PairBio bio_of(std::string_view text) {
   return PairBio(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
-// Without it OpenSSL would ask at the terminal.
+// Without this callback, OpenSSL would ask for the password at the terminal.
 int give_password(char* buffer, int size, int, void* password) {
   const std::string& text = *static_cast<const std::string*>(password);
   const size_t length = std::min(text.size(), static_cast<size_t>(size));
@@ -57,7 +57,7 @@ Result<KeyPair> pair_of(const PairKey& key, const std::vector<PairCertificate>& 
     pair.certificates.insert(is_its ? pair.certificates.begin() : pair.certificates.end(),
                              to_der(certificate.get()));
   }
-  ERR_clear_error();  // The error of comparing the certificates with another key.
+  ERR_clear_error();  // Certificates that don't match the key leave an error.
   return pair;
 }
 
@@ -68,7 +68,7 @@ Result<KeyPair> read_pem(std::string_view file, const std::string& password) {
   const PairBio text = bio_of(file);
   while (X509* next = PEM_read_bio_X509(text.get(), nullptr, give_password, given))
     certificates.emplace_back(next);
-  ERR_clear_error();  // The error that marks the end of the text.
+  ERR_clear_error();  // Reaching the end of the PEM text leaves an error.
   return pair_of(key, certificates);
 }
 

@@ -11,7 +11,7 @@ namespace alloy::net {
 
 struct KeyPair {
   std::string key_pem;
-  std::vector<std::string> certificates;  // In DER; that of the key first.
+  std::vector<std::string> certificates;  // In DER. The key's own certificate is first.
 };
 
 // Reads PEM or PKCS #12. The password may be empty.

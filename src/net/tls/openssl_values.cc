@@ -37,7 +37,7 @@ Owned<BIO, BIO_free> reader_of(std::string_view text) {
       BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
 }
 
-// Without it, OpenSSL would ask at the terminal for the password of a key.
+// Without this callback, OpenSSL would ask at the terminal for the password of a key.
 int give_no_password(char*, int, int, void*) { return 0; }
 
 }  // namespace

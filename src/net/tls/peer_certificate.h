@@ -10,9 +10,9 @@ namespace alloy::net {
 
 struct PeerCertificate {
   std::string common_name;
-  // They are in this order: IP addresses, URIs, host names and mail addresses.
+  // The names are in this order: IP addresses, URIs, host names and mail addresses.
   std::vector<std::string> alternative_names;
-  int64_t expiry = 0;  // It is in Unix seconds.
+  int64_t expiry = 0;  // The expiry time in Unix seconds.
 };
 
 // Reads from a connection's SSL* after the handshake. Returns nothing if the peer has shown none.

@@ -9,7 +9,7 @@
 namespace alloy::net {
 
 struct PrivateKey {
-  std::string pem;          // Without a password.
+  std::string pem;          // The key, not encrypted.
   std::string fingerprint;  // SHA-256 of the public half, as bytes.
 };
 

@@ -21,14 +21,14 @@ Result<> expect_server(X509_VERIFY_PARAM* parameters, std::string_view name) {
   return fail("tls: unusable server name " + quote_abridged(name), ErrorKind::invalid);
 }
 
-// Asks the server for the name that is expected of it. The handshake begins after a library has
-// chosen a name, so this one wins. It has no final dot, and is no address (RFC 6066, section 3).
+// Sets SNI to the expected server name. This runs at the handshake's start, so it overrides a
+// library's choice. SNI has no final dot, and is never an address (RFC 6066, section 3).
 void indicate_name(const SSL* connection, int event, int) {
   if ((event & SSL_CB_HANDSHAKE_START) == 0) return;
   SSL* const ssl = const_cast<SSL*>(connection);
   const char* expected = X509_VERIFY_PARAM_get0_host(SSL_get0_param(ssl), 0);
   std::string name = expected == nullptr ? "" : expected;
-  // Only libcurl knows how such a name is spelled in certificates.
+  // Only libcurl knows how an international name is spelled in certificates.
   const char* chosen = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
   if (is_international(name) && chosen != nullptr) {
     expect_name(SSL_get0_param(ssl), chosen);

@@ -11,7 +11,7 @@
 
 namespace alloy::net {
 
-// It never changes, and must outlive its connections.
+// A context never changes, and must outlive its connections.
 class TlsClientContext {
  public:
   // Reads the files that the options name.
@@ -24,7 +24,7 @@ class TlsClientContext {
 
   const TlsMaterial& material() const { return material_; }
   bool verifies() const { return !options_.insecure_skip_verify; }
-  // Returns the name to ask for and to verify at a host, which `server_name` replaces.
+  // Returns the name for SNI and verification: `server_name` if it is set, else the host.
   const std::string& name_for(const std::string& host) const {
     return options_.server_name.empty() ? host : options_.server_name;
   }

@@ -45,7 +45,7 @@ Result<> check_pair(std::string_view name, const std::string& pem, const std::st
   return {};
 }
 
-// Every handshake fails then, as it should.
+// A server that refuses all clients needs no certificate: every handshake fails, as it should.
 bool needs_no_certificate(const TlsServerOptions& options) {
   return options.client_auth == ClientAuth::refuse_all && options.cert_pem.empty() &&
          options.cert_file.empty();
@@ -85,7 +85,7 @@ std::shared_ptr<TlsContext> TlsContext::with_new_client_ca() const {
   std::shared_ptr<TlsContext> context(new TlsContext(options_));
   context->cert_ = cert_;
   context->key_ = key_;
-  context->files_ = files_;  // It stays stale until the certificate can be read too.
+  context->files_ = files_;  // The context stays stale until the certificate can be read too.
   return context->open() ? context : nullptr;
 }
 

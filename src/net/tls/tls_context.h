@@ -12,7 +12,7 @@ namespace alloy::net {
 
 class Verifier;
 
-// It must outlive its connections.
+// A context must outlive its connections.
 class TlsContext {
  public:
   // Reads the files that the options name.
@@ -44,7 +44,7 @@ class TlsContext {
   void* context_ = nullptr;
   std::shared_ptr<const Verifier> verifier_;
   const std::shared_ptr<const void> handshake_ticket_ = std::make_shared<char>();
-  std::map<std::string, std::pair<int64_t, int64_t>> files_;  // Path: time and size.
+  std::map<std::string, std::pair<int64_t, int64_t>> files_;  // Time and size of each file.
 };
 
 // Checks what can be checked without reading files, with Grafana Alloy's texts.

@@ -46,7 +46,7 @@ Result<std::string> read_all(int fd, const std::string& path) {
   }
 }
 
-// One of a pair "text or file"; neither is fine.
+// Returns the text if it is set, or else the file's content. Both may be unset.
 Result<std::string> text_or_file(const std::string& text, const std::string& file, FileCache& files,
                                  std::string_view what) {
   if (!text.empty() || file.empty()) return text;

@@ -15,7 +15,7 @@ struct TlsPeerOptions {
   std::string ca_path;
   std::string cert_path;
   std::string key_path;
-  std::string server_name;  // To verify in place of the dialled address.
+  std::string server_name;  // The name to verify instead of the dialled address.
 };
 
 struct TlsPeerContext {

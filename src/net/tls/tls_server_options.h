@@ -15,7 +15,7 @@ enum class ClientAuth : unsigned char {
   require_any_client_cert,
   verify_client_cert_if_given,
   require_and_verify_client_cert,
-  refuse_all,  // Not one of Go's: it demands a certificate and trusts no authority.
+  refuse_all,  // Demands a certificate but trusts no CA. Go has no such policy.
 };
 
 // Certificate and key are given as text or as files; files are read again when they change.

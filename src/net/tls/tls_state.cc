@@ -44,7 +44,7 @@ std::string_view short_name(int nid) {
   return found == known.end() ? std::string_view() : found->second;
 }
 
-// RFC 2253, section 2.4.
+// Escapes a value of a distinguished name (RFC 2253, section 2.4).
 std::string escape(std::string_view value) {
   std::string out;
   for (size_t i = 0; i < value.size(); ++i) {

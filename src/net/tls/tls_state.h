@@ -8,14 +8,14 @@ namespace alloy::net {
 
 struct TlsState {
   std::string version;          // "TLS 1.3"
-  int64_t earliest_expiry = 0;  // From the peer's certificates, in Unix seconds.
+  int64_t earliest_expiry = 0;  // The first expiry of a peer's certificate, in Unix seconds.
   // The time when the verified chain expires; Go's zero time if nothing was verified.
   int64_t chain_expiry = -62'135'596'800;
-  // From the peer's own certificate, with names as Go writes them.
+  // These fields describe the peer's own certificate, with names as Go writes them.
   std::string fingerprint_sha256;
   std::string subject;
   std::string issuer;
-  std::string dns_names;  // Joined by commas.
+  std::string dns_names;  // The names are joined by commas.
 };
 
 // Reads the state from a connection's SSL* after the handshake. `is_verified` says whether

@@ -26,7 +26,7 @@ using CertificateChain = std::span<X509* const>;
 // What a chain has to prove.
 struct Claim {
   Verifier::Peer peer;
-  NameMatch name;  // A client needs none.
+  NameMatch name;  // A client's certificate needs no matching name.
 };
 
 // Checks what holds for a certificate wherever it stands in a chain.
@@ -76,7 +76,7 @@ int check_issuer(CertificateChain chain, size_t at, NameMatch name) {
   return check_name_constraints(issuer, chain.first(at), name);
 }
 
-// The signatures have been checked before.
+// Checks a chain whose signatures have already been verified.
 int check_chain(CertificateChain chain, Claim claim) {
   for (size_t at = 0; at < chain.size(); ++at) {
     int verdict = check_certificate(chain[at], claim.peer);
@@ -129,7 +129,7 @@ class ChainSearch {
     return key != nullptr && X509_verify(last, key) == 1;
   }
 
-  // Leaves the valid chain behind if there is one.
+  // Searches for a valid chain, and leaves it in `chain_` if there is one.
   bool extend() {
     for (X509* issuer : find_trusted(X509_get_issuer_name(chain_.back()))) {
       if (!has_signed_last(issuer)) continue;
@@ -157,7 +157,7 @@ class ChainSearch {
   int verdict_ = X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY;
 };
 
-// SSL_get0_verified_chain() gives it out later.
+// Stores the chain, so that SSL_get0_verified_chain() returns it later.
 void keep_chain(X509_STORE_CTX* store, CertificateChain chain) {
   STACK_OF(X509)* const kept = sk_X509_new_null();
   if (kept == nullptr) return;

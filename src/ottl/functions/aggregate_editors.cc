@@ -30,7 +30,7 @@ std::string shape_of(const HistogramDataPoint& point) {
   return shape;
 }
 std::string shape_of(const ExponentialHistogramDataPoint& point) {
-  // Buckets that lie far apart stay points of their own, for one would need all between them.
+  // Points with distant buckets aren't merged, since the result would need all buckets between.
   constexpr int32_t apart_max = 10'000;
   return fmt::format("{} {} {} {} {} {} {}", point.min.has_value(), point.max.has_value(),
                      point.flags, point.scale, point.zero_threshold,
@@ -79,7 +79,7 @@ T aggregate(std::vector<T> numbers, std::string_view method) {
   }
 }
 
-// These return how many of the points were merged: all, unless the scratch memory passes its limit.
+// The merge() functions return how many points they merged: all, unless scratch memory runs out.
 size_t merge(NumberDataPoint& into, const std::vector<const NumberDataPoint*>& points,
              std::string_view method, Scratch&, size_t) {
   const bool are_whole = std::ranges::all_of(points, [](const NumberDataPoint* point) {
@@ -185,7 +185,7 @@ Result<Value> aggregate_on_attribute_value(const Call& call, Context& context) {
   edit_attributes(context, [&](Attributes& attributes) {
     AnyValue* value = attributes.find(call.literal_text(1));
     if (value == nullptr) return;
-    // As in Grafana Alloy, what is no text counts as an empty one.
+    // As in Grafana Alloy, a value that is not a string counts as an empty string.
     const std::string_view text = value->is(AnyKind::text) ? value->as_text() : "";
     if (std::ranges::find(values, text) == values.end()) return;
     *value = AnyValue::text(call.literal_text(3));

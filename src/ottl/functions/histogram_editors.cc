@@ -30,7 +30,7 @@ struct Bucket {
   uint64_t count = 0;
 };
 
-// In rising order, with min and max as outer bounds where they are known.
+// Returns the buckets in rising order, with min and max as outer bounds if they are known.
 std::vector<Bucket> buckets_of(const ExponentialHistogramDataPoint& point) {
   const auto bound = [&](int64_t index) {
     return std::exp2(std::ldexp(static_cast<double>(index), -point.scale));
@@ -59,7 +59,7 @@ uint64_t rank_of(double percentile, uint64_t count) {
   return static_cast<uint64_t>(std::ceil(static_cast<double>(count) * (percentile / 100)));
 }
 
-// Linear within the bucket that has the percentile. Nothing if the point says too little.
+// Interpolates linearly in the percentile's bucket. Returns nothing if the point lacks the data.
 Result<std::optional<double>> percentile_of(const HistogramDataPoint& point, double percentile) {
   const List<uint64_t>& counts = point.bucket_counts;
   const List<double>& bounds = point.explicit_bounds;
@@ -101,7 +101,7 @@ double exponential_bound(int64_t index, int32_t scale) {
   return std::exp(static_cast<double>(index) * std::ldexp(std::numbers::ln2, -scale));
 }
 
-// Between two bounds of an exponential bucket, in equal ratios.
+// Interpolates logarithmically between the bounds of an exponential bucket.
 double between(double lower, double upper, double part) {
   const double low = std::log2(lower);
   return std::exp2(low + (std::log2(upper) - low) * part);

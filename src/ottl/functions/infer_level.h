@@ -5,8 +5,8 @@
 
 namespace alloy::ottl {
 
-// The innermost context that a path begins with, or one further in if only that has the functions
-// and enumerators that are used.
+// Returns the innermost context that a path begins with, or a deeper one if only that has the
+// functions and enumerators that are used.
 Result<Level> infer_level(const Source& source, const std::vector<Statement>& statements,
                           const std::vector<Node>& conditions);
 

@@ -11,7 +11,7 @@
 namespace alloy::ottl {
 namespace {
 
-// Elements behind the first that is there are not evaluated.
+// Elements after the first non-nil one are not evaluated.
 Result<Value> coalesce(const Call& call, Context& context) {
   if (const auto* elements = call.elements_of(0)) {
     for (const ExpressionPointer& element : *elements) {

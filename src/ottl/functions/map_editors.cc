@@ -139,7 +139,8 @@ class Flattener {
       for (uint32_t i = 0; i < value.as_array().size(); ++i) {
         const AnyValue& element = value.as_array()[i];
         const bool is_leaf = !element.is(AnyKind::map) && !element.is(AnyKind::array);
-        // The leaves of a list have the same key, unless conflicts replace each other.
+        // With conflict resolution, a list's leaves all use the list's key; otherwise each gets an
+        // index.
         if (resolves_conflicts_ && (is_leaf || depth + 1 >= depth_max_)) {
           TRY(put(key, element));
         } else {

@@ -60,7 +60,7 @@ Result<Value> convert_gauge_to_sum(const Call& call, Context& context) {
   return Value();
 }
 
-// A metric behind the others, named after the one it comes from.
+// Starts a new metric, named like `from` plus the suffix, to be appended to the others.
 Metric& start_metric(const Metric& from, std::string_view suffix, Context& context,
                      Lazy<Metric>& made) {
   made = Lazy<Metric>::create(context.scratch);
@@ -97,7 +97,7 @@ bool for_each_counted(const Metric& metric, Temporality& temporality, const Each
     all(metric.exponential_histogram);
   } else if (metric.summary.exists()) {
     all(metric.summary);
-    temporality = Temporality::cumulative;  // Summaries don't say; they always are.
+    temporality = Temporality::cumulative;  // Summaries are always cumulative.
   } else {
     return false;
   }
@@ -152,8 +152,8 @@ Result<Value> convert_summary(const Call& call, std::string_view suffix, NumberV
   const Temporality temporality = *temporality_named(call.literal_text(0));
   const std::string name = fmt::format("{}{}", from.name, call.literal_text(2, suffix));
   const auto& metrics = context.scope_metrics->read().items;
-  // What was made for the earlier points is among the last metrics. A longer search, or one for a
-  // huge name, would take its time for each point; a metric of its own is charged instead.
+  // The metric made for earlier points is among the last ones. A longer search, or a huge name,
+  // would cost time for each point, so a new metric is made and charged instead.
   const uint32_t searched = name.size() <= 4096 ? std::min<uint32_t>(metrics.size(), 32) : 0;
   for (uint32_t i = std::max(context.metric_index + 1, metrics.size() - searched);
        i < metrics.size(); ++i) {

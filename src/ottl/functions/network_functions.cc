@@ -82,7 +82,7 @@ Result<Value> community_id(const Call& call, Context& context) {
   static constexpr std::pair<std::string_view, char> protocols[] = {
       {"ICMP", 1}, {"TCP", 6}, {"UDP", 17}, {"RSVP", 46}, {"ICMP6", 58}, {"SCTP", '\x84'}};
   struct End {
-    size_t address_size = 0;  // IPv4 comes before IPv6.
+    size_t address_size = 0;  // Compared first, so that IPv4 sorts before IPv6.
     std::string address;
     std::string port;
     auto operator<=>(const End&) const = default;

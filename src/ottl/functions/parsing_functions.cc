@@ -193,7 +193,7 @@ Result<std::shared_ptr<const GrokPattern>> make_grok(const Call& call, std::stri
 }
 
 Result<std::shared_ptr<const void>> prepare_grok(const Call& call) {
-  // One that is put together is made for each text.
+  // A pattern that is not a literal is compiled for each text.
   const auto pattern = call.constant_text(1);
   return pattern ? make_grok(call, *pattern) : make_grok(call, "");
 }

@@ -66,7 +66,7 @@ class ConventionalName {
     const AnyValue* value = attributes_.find(key);
     return value && value->is(AnyKind::boolean) && value->as_boolean();
   }
-  // Both with something in between, or the one that is there.
+  // Joins two texts with a separator, which is left out if either is empty.
   static std::string joined(const std::string& left, char between, const std::string& right) {
     return left.empty() || right.empty() ? left + right : left + between + right;
   }
@@ -144,8 +144,8 @@ Result<std::shared_ptr<const void>> check_semconv(const Call& call) {
   };
   const bool is_version =
       parts.size() == 3 && parts[0] == "1" && number(parts[1], minor) && number(parts[2], patch);
-  // The rules for names are the same from 1.40 to 1.43. Grafana Alloy knows no version after 1.40,
-  // and its message stays for what is too old for both.
+  // The rules for names are the same from 1.40 to 1.43. Grafana Alloy knows no version after 1.40;
+  // its error message is kept for versions that are too old.
   const bool is_too_new = is_version && std::pair(minor, patch) > std::pair(43, 0);
   if (!is_version || minor < 37 || is_too_new) {
     return fail(fmt::format("unsupported semconv version {}: must be between 1.37.0 and {}",

@@ -25,7 +25,7 @@ Result<std::shared_ptr<const SearchExpression>> compile_glob(const Call& call,
 
 Result<std::shared_ptr<const void>> prepare_glob(const Call& call) {
   const auto glob = call.constant_text(1);
-  // Others are compiled for each item.
+  // A glob that is not a literal is compiled for each item.
   if (!glob) return nullptr;
   return compile_glob(call, *glob);
 }
@@ -44,7 +44,7 @@ std::string warn_of_glob(const Call& call) {
   return {};
 }
 
-// The pattern of a call; `made` keeps one that is no literal.
+// Returns the compiled glob of a call. If it is not a literal, `made` owns it.
 Result<const SearchExpression*> glob_of(const Call& call, Context& context,
                                         std::shared_ptr<const SearchExpression>& made) {
   if (call.constant_text(1)) return &call.prepared<SearchExpression>();

@@ -53,7 +53,7 @@ Result<Value> duration(const Call& call, Context& context) {
 template <int64_t unit>
 Result<Value> real_part(const Call& call, Context& context) {
   TRY(const int64_t nanoseconds, call.duration(0, context));
-  // Whole units first, as Go does: fewer digits are lost.
+  // Whole units are converted separately, as in Go, which loses fewer digits.
   return Value::real(static_cast<double>(nanoseconds / unit) +
                      static_cast<double>(nanoseconds % unit) / static_cast<double>(unit));
 }
@@ -97,7 +97,7 @@ Result<Value> truncate_time(const Call& call, Context& context) {
   TRY(Moment moment, call.time(0, context));
   TRY(const int64_t step, call.duration(1, context));
   if (step <= 0) return Value::time(moment);
-  // Counted from the year 1, as Go does.
+  // As in Go, the steps are counted from the year 1.
   constexpr int64_t epoch = 62'135'596'800;
   const auto since =
       (static_cast<__int128>(moment.seconds) + epoch) * nanoseconds_of_second + moment.nanoseconds;
@@ -143,7 +143,7 @@ Result<Value> format_time(const Call& call, Context& context) {
   TRY(const Moment moment, call.time(0, context));
   TimeZonePointer zone = TimeZone::utc();
   if (moment.zone != nullptr) {
-    zone = TimeZonePointer(TimeZonePointer(), moment.zone);  // Nobody's: it stays loaded.
+    zone = TimeZonePointer(TimeZonePointer(), moment.zone);  // Non-owning: zones stay loaded.
   } else if (moment.offset != 0) {
     zone = TimeZone::fixed("", moment.offset);
   }

@@ -92,7 +92,7 @@ Result<Value> to_string(const Call& call, Context& context) {
   return Value::text(to_text(value, context.scratch));
 }
 
-// The bytes of texts and numbers, numbers with the highest byte first; none of nil.
+// Returns the bytes of a text, or of a number in big-endian order. Nil has no bytes.
 Result<std::string> bytes_of(const Value& value) {
   if (value.is_nil()) return std::string();
   if (value.is(AnyKind::text) || value.is(AnyKind::bytes)) {

@@ -12,7 +12,7 @@ namespace alloy::ottl {
 enum class CsvQuotes : unsigned char {
   strict,
   lazy,     // Quotes may stand within fields, and need not be doubled.
-  ignored,  // They are characters as any other.
+  ignored,  // Quotes are ordinary characters.
 };
 
 // The whole text is one row. Line breaks outside of quotes become one "\n" in their field, except

@@ -24,13 +24,13 @@ class DateNames {
 
  private:
   struct Name {
-    std::u32string letters;  // In lower case, without blanks.
+    std::u32string letters;  // The name in lower case, without blanks.
     size_t number = 0;
   };
 
   void add(Kind kind, size_t number, std::string_view spelling);
 
-  std::array<std::vector<Name>, 3> names_;  // By kind.
+  std::array<std::vector<Name>, 3> names_;  // Indexed by Kind.
 };
 
 }  // namespace alloy::ottl

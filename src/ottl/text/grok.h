@@ -21,7 +21,7 @@ struct GrokCapture {
 
 enum class GrokNames : unsigned char {
   all,    // Patterns without a field are captured by their own name.
-  given,  // Only what has a field.
+  given,  // Only patterns with a field name are captured.
 };
 
 using GrokDefinitions = std::span<const std::pair<std::string, std::string>>;
@@ -50,7 +50,7 @@ class GrokPattern {
       : expression_(std::move(expression)), fields_(std::move(fields)) {}
 
   SearchExpression expression_;
-  std::vector<Field> fields_;  // The index is the group. Fields without a name aren't needed.
+  std::vector<Field> fields_;  // Indexed by capture group. Nameless fields are ignored.
 };
 
 // The pattern of a name that is built in; empty for none.

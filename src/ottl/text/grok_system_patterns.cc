@@ -51,7 +51,7 @@ std::span<const GrokDefinition> grok_system_patterns() {
        R"(\(%{DATA:bind.log.question.name}\): query: %{NOTSPACE:dns.question.name} )"
        R"(%{WORD:dns.question.class} %{BIND9_DNSTYPE:dns.question.type})"
        R"((?: %{DATA:bind.log.question.flags})? \(%{IP:server.address}\))"},
-      // The name of the category's field is Grafana Alloy's.
+      // The category's field name ("bing", not "bind") is spelled as in Grafana Alloy.
       {"BIND9_QUERYLOG",
        "%{BIND9_TIMESTAMP:timestamp} %{BIND9_CATEGORY:bing.log.category}: "
        "%{LOGLEVEL:log.level}: %{BIND9_QUERYLOGBASE}"},

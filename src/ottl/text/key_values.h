@@ -11,15 +11,15 @@
 namespace alloy::ottl {
 
 struct KeyValueMarks {
-  std::string_view between = "=";  // Key and value.
-  std::string_view behind = " ";   // A pair.
+  std::string_view between = "=";  // Separates a key from its value.
+  std::string_view behind = " ";   // Separates two pairs.
 };
 
-// Quotes of either kind keep marks in a value, and are not part of it.
+// Delimiters within single or double quotes belong to the value. The quotes are removed.
 Result<std::vector<std::pair<std::string, std::string>>> parse_key_values(
     std::string_view text, const KeyValueMarks& marks);
 
-// With quotes where parse_key_values() would need them.
+// Appends a key or value, in quotes if parse_key_values() would need them.
 void append_key_value_text(std::string_view text, const KeyValueMarks& marks, std::string& out);
 
 }  // namespace alloy::ottl

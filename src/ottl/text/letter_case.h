@@ -1,4 +1,4 @@
-// Names in the writing of programs: SomeHttpServer, some_http_server.
+// Converts names between camel case and snake case: SomeHttpServer, some_http_server.
 #pragma once
 
 #include <string>

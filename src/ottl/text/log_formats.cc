@@ -153,7 +153,7 @@ Result<std::vector<std::string>> split_entry(std::string_view line, size_t field
     const size_t start = line.find_first_not_of(" \t");
     if (start == std::string_view::npos) return fields;
     line.remove_prefix(start);
-    if (fields.size() > fields_max) fields.pop_back();  // The others are only checked.
+    if (fields.size() > fields_max) fields.pop_back();  // Excess fields are only checked.
     if (line[0] != '"') {
       const size_t end = std::min(line.find_first_of(" \t"), line.size());
       fields.emplace_back(line.substr(0, end));
@@ -184,7 +184,7 @@ Result<> read_directive(std::string_view line, ExtendedLog& log) {
   const size_t colon = line.find(':');
   const std::string name = to_lower(trim(line.substr(0, colon)));
   if (colon == std::string_view::npos) {
-    // The entries that follow would get the names of earlier fields.
+    // If a broken #Fields were ignored, later entries would get the names of the earlier fields.
     return name.starts_with("fields") ? fail("#Fields has no colon") : Result<>();
   }
   const std::string_view value = trim(line.substr(colon + 1));
@@ -229,7 +229,7 @@ Result<SecurityEvent> parse_leef(std::string_view line) {
     return fail(fmt::format("unsupported version {}", fields[0]));
   }
   char delimiter = '\t';
-  // A delimiter stands between bars of its own; attributes without one have an equals sign.
+  // LEEF 2.0 may have a delimiter field before the attributes. Unlike them, it has no "=".
   const size_t bar = rest.find('|');
   if (fields[0] == "2.0" && bar != std::string_view::npos && !rest.substr(0, bar).contains('=')) {
     TRY(delimiter, leef_delimiter(rest.substr(0, bar)));

@@ -14,10 +14,10 @@ using TextPairs = std::vector<std::pair<std::string, std::string>>;
 
 // CEF and LEEF: a header, and behind it keys with values.
 struct SecurityEvent {
-  TextPairs header;  // "cef.version", "leef.vendor"
+  TextPairs header;  // Has keys such as "cef.version" or "leef.vendor".
   TextPairs attributes;
 };
-// A header of syslog may stand before it.
+// The line may begin with a syslog header.
 Result<SecurityEvent> parse_cef(std::string_view line);
 Result<SecurityEvent> parse_leef(std::string_view line);
 
@@ -30,7 +30,7 @@ Result<AccessLine> parse_access_line(std::string_view line, AccessFormat format)
 
 // The extended log format of the W3C: directives, and entries by the fields that they name.
 struct ExtendedLog {
-  TextPairs directives;  // The known ones but #Fields, named as "start_date" is.
+  TextPairs directives;  // Known directives except #Fields, with keys such as "start_date".
   std::vector<std::string> fields;
   std::vector<TextPairs> entries;
 };

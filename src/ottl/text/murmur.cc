@@ -6,7 +6,7 @@
 namespace alloy::ottl {
 namespace {
 
-// Up to `size` bytes, the first one lowest.
+// Reads `size` bytes as a little-endian number.
 uint64_t little_endian(const char* bytes, size_t size) {
   uint64_t value = 0;
   for (size_t i = 0; i < size; ++i) {

@@ -60,7 +60,7 @@ class Parser {
   }
 
  private:
-  // Counts how deep the parser is within itself.
+  // Counts the parser's recursion depth.
   struct Level {
     explicit Level(int& level) : depth(level) { ++depth; }
     ~Level() { --depth; }
@@ -147,7 +147,7 @@ class Parser {
     TRY(expect_condition(parsed));
     return parsed;
   }
-  // In parentheses may stand either; what it is shows behind it.
+  // Parentheses may hold a condition or a value; only what follows them tells which.
   Result<Node> condition_or_value() { return chain("or", Kind::either, &Parser::conjunction); }
   Result<Node> conjunction() { return chain("and", Kind::both, &Parser::negation); }
 
@@ -288,7 +288,7 @@ class Parser {
     return parsed;
   }
 
-  // true, false, nil or a path.
+  // Parses true, false, nil or a path.
   Result<Node> word() {
     if (token_.is("true") || token_.is("false") || token_.is("nil")) {
       Node parsed = start(token_.is("nil") ? Kind::nil : Kind::boolean);
@@ -329,7 +329,7 @@ class Parser {
   Result<Node> list() {
     Node parsed = start(Kind::list);
     advance();
-    if (token_.is(",")) advance();  // Grafana Alloy takes one here.
+    if (token_.is(",")) advance();  // Grafana Alloy accepts a leading comma.
     while (!token_.is("]")) {
       TRY(Node element, value());
       parsed.children.push_back(std::move(element));
@@ -351,13 +351,13 @@ class Parser {
       TRY(Node element, value());
       parsed.names.push_back(std::move(key.text));
       parsed.children.push_back(std::move(element));
-      if (token_.is(",")) advance();  // Grafana Alloy does without.
+      if (token_.is(",")) advance();  // Grafana Alloy doesn't require the comma.
     }
     advance();
     return parsed;
   }
 
-  // From "(" to ")". Names of arguments are in snake_case afterwards.
+  // Parses a call's arguments from "(" to ")", and converts their names to snake_case.
   Result<> arguments(Node& call) {
     advance();
     while (!token_.is(")")) {
@@ -387,7 +387,7 @@ class Parser {
     return snake;
   }
 
-  // (a, b) => ...
+  // Tells whether a lambda such as `(a, b) => ...` begins here.
   bool is_lambda() const {
     if (!token_.is("(")) return false;
     Token token = token_;

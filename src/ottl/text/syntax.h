@@ -14,55 +14,55 @@ namespace alloy::ottl {
 
 struct Node {
   enum class Kind : uint8_t {
-    // Values.
+    // These kinds are values.
     nil,
     text,
     integer,
     real,
     boolean,
     bytes,
-    list,        // children
-    map,         // names and children
+    list,        // `children` are the elements.
+    map,         // `names` are the keys, `children` the values.
     symbol,      // An enumerator, or the name of a function as an argument.
-    path,        // names: the segments; children: the keys behind it
-    call,        // text(names=children), keys behind it
-    arithmetic,  // operation and two children
-    sign,        // '+' or '-' before a child
-    // Conditions.
-    comparison,  // operation and two children
-    both,        // and
-    either,      // or
+    path,        // `names` are the segments, `children` the keys after them.
+    call,        // `text` is the function, `names` and `children` are the arguments.
+    arithmetic,  // `operation` applies to two children.
+    sign,        // A unary '+' or '-' with one child.
+    // These kinds are conditions.
+    comparison,  // `operation` compares two children.
+    both,        // The operator `and`.
+    either,      // The operator `or`.
     negation,
-    lambda,  // The place of a function of its own, which is not enabled in Grafana Alloy.
+    lambda,  // Stands for a lambda expression, a feature that Grafana Alloy doesn't enable.
   };
 
   Kind kind = Kind::nil;
-  char operation = 0;  // + - * /, or = ! < l(<=) > g(>=)
+  char operation = 0;  // One of + - * / = ! < >, or 'l' for <= and 'g' for >=.
   uint32_t offset = 0;
   std::string text;
-  int64_t integer = 0;  // Also of booleans.
+  int64_t integer = 0;  // Also holds a boolean, as 0 or 1.
   double real = 0;
   std::vector<std::string> names;
   std::vector<Node> children;
-  std::vector<Node> keys;  // Only for calls.
+  std::vector<Node> keys;  // The keys that index the result of a call.
 
   bool is_condition() const { return kind >= Kind::comparison && kind < Kind::lambda; }
 };
 
 struct Statement {
-  Node editor;  // A call.
+  Node editor;  // The call of the editor function.
   bool has_condition = false;
   Node condition;
 };
 
-// Deeper nested they are refused.
+// Expressions that are nested deeper are refused.
 inline constexpr int nesting_max = 200;
 
 // The errors name line and column: "statement has invalid syntax: 1:23: unexpected token ...".
 // `error_at` gets the byte that they are about, if it isn't null.
 Result<Statement> parse_statement(std::string_view text, uint32_t* error_at = nullptr);
 Result<Node> parse_condition(std::string_view text, uint32_t* error_at = nullptr);
-// A single value, as connectors take them.
+// Parses a single value expression, as connectors take them.
 Result<Node> parse_value(std::string_view text, uint32_t* error_at = nullptr);
 
 // Calls `each(node)` for the node and everything below it.

@@ -15,11 +15,11 @@ namespace {
 
 struct Directive {
   char letter;
-  std::string_view writing;  // This layout of Go writes the directive.
-  std::string_view reading;  // If set, this layout reads it, also without leading zeros.
+  std::string_view writing;  // The Go layout that formats the directive.
+  std::string_view reading;  // If set, the layout for parsing; leading zeros optional.
 };
 
-// Stands for the month filled up with a blank, which layouts don't have.
+// A placeholder for the space-padded month, which Go's layouts don't have.
 constexpr char blank_month = '\x01';
 
 // The year of %D, which is written with four digits and read with two or four.
@@ -88,7 +88,7 @@ class Respeller {
     } else if (letter == 'Z') {
       while (!rest_.empty() && std::isalpha(static_cast<unsigned char>(rest_[0]))) copy(1);
     } else {
-      // The others have a fixed size.
+      // All other directives have a fixed width.
       copy(std::ranges::find(directives, letter, &Directive::letter)->writing.size());
     }
   }

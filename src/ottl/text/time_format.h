@@ -35,7 +35,7 @@ class TimeFormat {
       : text_(text), simple_(std::move(simple)), reading_(reading), writing_(writing) {}
 
   std::string text_;
-  std::string simple_;  // The same with directives such as %F taken apart.
+  std::string simple_;  // `text_` with directives such as %F expanded.
   TimeLayout reading_;
   TimeLayout writing_;
 };

@@ -62,7 +62,7 @@ Result<Moment> TimeParser::parse(std::string_view text, const TimeZone& zone, Cl
     if (!named) {
       return std::unexpected(std::move(named).error().with_context("failed to load location"));
     }
-    used = named->get();  // Zones stay loaded.
+    used = named->get();  // Zones are never unloaded.
     parsed = layout_.parse(read, *used, *used);
     ASSERT(parsed);
   }
@@ -84,7 +84,7 @@ Error TimeParser::explain(TimeTextError error, std::string_view text) const {
   return Error(error.message(format_->text(), text));
 }
 
-// The time of day stays. In the year 0, in which it was read, the zone had another offset.
+// Adds the year but keeps the time of day: in year 0, as parsed, the zone had another offset.
 int64_t TimeParser::seconds_with_year(const ParsedTime& parsed, const TimeZone& zone,
                                       Clock& clock) const {
   const bool is_of_zone = parsed.zone == ParsedTime::Zone::unsaid;

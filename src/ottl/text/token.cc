@@ -34,7 +34,7 @@ struct Found {
 
 Found number(std::string_view text) {
   if (text.starts_with("0x")) {
-    // Whole bytes only; what is left over becomes a token of its own, which fits nowhere.
+    // Hex digits are taken in pairs. An odd last digit is left over, and causes a syntax error.
     const size_t digits = run_of(text, 2, is_hex_digit);
     if (digits >= 2) return {TokenKind::bytes, 2 + digits / 2 * 2};
   }

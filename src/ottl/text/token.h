@@ -1,4 +1,4 @@
-// The words of OTTL.
+// The tokens of OTTL.
 #pragma once
 
 #include <cstdint>
@@ -9,16 +9,16 @@ namespace alloy::ottl {
 enum class TokenKind : uint8_t {
   end,
   invalid,  // A character that no token begins with.
-  text,     // "..." with its quotes
+  text,     // A string literal, including its quotes.
   integer,
   real,
-  bytes,  // 0x0a
-  lower,  // A name that begins with a small letter; and, or, not, where, true, false, nil, too.
+  bytes,  // A bytes literal such as 0x0a.
+  lower,  // A name that begins in lower case, or and, or, not, where, true, false, nil.
   upper,  // A name that begins with a capital.
   comparison,
-  sign,    // + -
-  factor,  // * /
-  arrow,   // =>
+  sign,    // The operators + and -.
+  factor,  // The operators * and /.
+  arrow,   // The => of a lambda.
   mark,    // One of ( ) [ ] { } , . : =
 };
 
@@ -30,7 +30,7 @@ struct Token {
   bool is(std::string_view word) const { return text == word && kind != TokenKind::text; }
 };
 
-// The first word at or behind `offset`.
+// Returns the first token at or after `offset`.
 Token next_token(std::string_view text, uint32_t offset);
 
 }  // namespace alloy::ottl

@@ -15,19 +15,19 @@
 namespace alloy::ottl {
 namespace {
 
-// The build makes it of the file of rules: a list of expressions, each with what replaces the name
-// and the parts of the version.
+// The build generates this text from the rules file: a list of regular expressions, each with
+// replacements for the name and the parts of the version.
 constexpr std::string_view rules_text =
 #include "user_agent_rules.inc"
     ;
 
 struct Rule {
   std::string expression;
-  // The name and up to four parts of the version; empty: the group of that number.
+  // For the name and up to four version parts. If one is empty, its capture group is used.
   std::array<std::string, 5> replacements;
 };
 
-// 'it''s' and "it"
+// Removes the quotes from a YAML scalar such as 'it''s' or "it".
 std::string unquoted(std::string_view text) {
   text = trim(text);
   if (text.size() < 2 || (text[0] != '\'' && text[0] != '"')) return std::string(text);
@@ -41,7 +41,7 @@ std::string unquoted(std::string_view text) {
   return result;
 }
 
-// The rules below one key of the file, which is as simple as YAML can be.
+// Reads the rules below one key of the file, which uses only the simplest YAML.
 std::vector<Rule> read_rules(std::string_view section) {
   std::vector<Rule> rules;
   bool is_inside = false;
@@ -118,7 +118,7 @@ class Rules {
     return *expressions_[place];
   }
 
-  // With $1 and the like replaced.
+  // Returns the text with $1 to $5 replaced by the capture groups.
   static std::string filled(std::string_view text, const std::array<re2::StringPiece, 6>& groups) {
     std::string result;
     for (size_t i = 0; i < text.size(); ++i) {
@@ -133,7 +133,7 @@ class Rules {
 
   std::vector<Rule> rules_;
   std::vector<std::unique_ptr<RE2>> expressions_ GUARDED_BY(mutex_);
-  std::vector<size_t> places_;  // The index is the number within the set.
+  std::vector<size_t> places_;  // Maps an index in `set_` to the index of its rule.
   RE2::Set set_;
   Mutex mutex_;
 };
@@ -152,7 +152,7 @@ std::string joined(const std::array<std::string, 5>& parts, size_t count) {
 UserAgent parse_user_agent(std::string_view text) {
   static Rules programs("user_agent_parsers");
   static Rules systems("os_parsers");
-  // Hundreds of patterns search the text, and no program says more than this of itself.
+  // The text is cut, since hundreds of patterns search it and no real User-Agent is longer.
   constexpr size_t agent_bytes_max = 4096;
   text = cut_at_character(text, agent_bytes_max);
   UserAgent agent;

@@ -26,7 +26,7 @@ class XPath {
  private:
   struct Alternative {
     pugi::xpath_query query;
-    std::vector<Reach> reaches;  // One for each level of predicates.
+    std::vector<Reach> reaches;  // One element per nesting level of predicates.
     PredicateCost predicate_cost;
   };
 

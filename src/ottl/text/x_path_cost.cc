@@ -33,7 +33,7 @@ bool reads_attributes_above(std::string_view predicate) {
 // Tells whether the path between these texts only has to exist, or is only counted or named.
 bool needs_no_text(std::string_view before, std::string_view after) {
   if (after.find_first_of("=!<>") == 0) return false;
-  // The other paths of a union, and parentheses that only group, change nothing.
+  // Skip the other paths of a union, and grouping parentheses, which don't affect the answer.
   while (before.ends_with('|')) {
     before = trim(before, " \t\r\n|");
     before = trim(before.substr(0, before.find_last_of(path_delimiters) + 1));
@@ -155,7 +155,7 @@ PredicateCost::Subtree PredicateCost::measure(pugi::xml_node node, double attrib
     steps += own.nodes * own.relative_bytes / text_bytes_per_step;
   steps += children * (reads_text_above_ ? own.text_bytes : read_child_bytes) / text_bytes_per_step;
   if (is_among(read_ancestors_, node)) steps += own.nodes * own.text_bytes / text_bytes_per_step;
-  // Each side has half of the nodes in the worst case.
+  // In the worst case, each side of a comparison has half of the nodes.
   steps += own.compared_nodes * own.compared_nodes / 4;
   return own;
 }

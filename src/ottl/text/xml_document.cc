@@ -79,7 +79,7 @@ size_t directive_length(std::string_view text) {
 }  // namespace
 
 Result<XmlShape> read_xml(std::string_view text, pugi::xml_document& into) {
-  // pugixml would take it for the end of the text.
+  // pugixml would take a zero byte for the end of the text.
   if (text.contains('\0')) return fail("invalid XML: it contains a zero byte");
   const auto marks = std::ranges::count(text, '<') + std::ranges::count(text, '=');
   if (!otlp::RequestBudget(text.size()).add_items(static_cast<size_t>(marks)))

@@ -13,7 +13,7 @@ namespace alloy::ottl {
 
 // The size of a document, from which the cost of a search is estimated.
 struct XmlShape {
-  size_t nodes = 1;  // With attributes.
+  size_t nodes = 1;  // The count includes attributes.
   size_t depth = 1;
   size_t children_max = 1;
 };
@@ -27,7 +27,7 @@ Result<XmlShape> read_xml(std::string_view text, pugi::xml_document& into);
 std::string without_xml_directives(std::string_view text);
 
 bool is_xml_element(pugi::xml_node node);
-// Also true for CDATA.
+// Tells whether a node is text or CDATA.
 bool is_xml_text(pugi::xml_node node);
 // Returns "name" for "p:name".
 std::string_view local_name(std::string_view name);

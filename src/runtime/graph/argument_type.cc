@@ -115,7 +115,7 @@ ArgumentType ArgumentType::written_in(const syntax::BlockStatement& argument) {
   const auto* text = literal_of(argument, "type", syntax::TokenKind::string);
   if (text == nullptr) return {};
   ArgumentType type = parse(syntax::unquote(text->text).value_or("")).value_or(ArgumentType());
-  // If only an evaluation can tell whether it is optional, the module refuses a null itself.
+  // If `optional` is not a literal, null is allowed here, and the module checks it later.
   const auto* optional = literal_of(argument, "optional", syntax::TokenKind::boolean);
   type.allows_null_ = optional != nullptr ? optional->text == "true"
                                           : find_attribute(argument.body, "optional") != nullptr;

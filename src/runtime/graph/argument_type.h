@@ -33,7 +33,7 @@ class ArgumentType {
   std::vector<ValueType> containers_;  // The lists and objects, from the outermost one.
   Accept accept_innermost_ = nullptr;  // Null accepts everything.
   bool allows_null_ = false;
-  bool is_credential_ = false;  // The argument's name suggests that.
+  bool is_credential_ = false;  // The argument's name suggests a credential.
 };
 
 }  // namespace alloy::runtime

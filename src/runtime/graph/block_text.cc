@@ -22,7 +22,7 @@ BlockText::Tree BlockText::tree() const {
 BlockText::Tree BlockText::own_tree() const {
   if (block_ == nullptr) return {};
   auto parsed = syntax::parse_block(source_, span_);
-  ASSERT(parsed.has_value() && (*parsed)->body().size() == 1);  // It was parsed before.
+  ASSERT(parsed.has_value() && (*parsed)->body().size() == 1);  // The text has parsed before.
   return tree_of(*parsed, *(*parsed)->body().front());
 }
 

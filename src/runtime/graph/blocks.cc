@@ -76,7 +76,7 @@ Result<> check_component(const ComponentType* type, std::string_view name,
                 ErrorKind::not_found);
   }
   if (!type->is_community) {
-    if (type->stability >= gate.stability_min) return {};  // This avoids formatting a text.
+    if (type->stability >= gate.stability_min) return {};  // Skips formatting the name.
     return check_stability(fmt::format("component \"{}\"", name), type->stability,
                            gate.stability_min);
   }

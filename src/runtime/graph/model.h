@@ -44,8 +44,8 @@ enum class BlockKind : unsigned char {
   export_,
   foreach,
   import,
-  component,  // It is built in, or has an unknown name.
-  custom,     // It uses a declare or an import.
+  component,  // A built-in component, or a block with an unknown name.
+  custom,     // A component defined by a declare or an import.
   locals,     // The block's attributes follow it in the model as blocks of the kind `local`.
   local,
   service,
@@ -68,7 +68,7 @@ struct ModelBlock {
   // `body` has the block's arguments, without the blocks of its module and without `lifecycle`.
   std::vector<const syntax::Statement*> body = {};
   std::vector<const syntax::Statement*> lifecycle = {};
-  // It is set for a declare, and for a foreach with a template.
+  // The inner module of a declare, or of a foreach with a template; otherwise null.
   std::shared_ptr<Model> module = nullptr;
   const ModelBlock* repeats = nullptr;  // An earlier block with the same id, or null.
 

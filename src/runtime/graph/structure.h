@@ -21,7 +21,7 @@ namespace alloy::runtime {
 
 enum class ModuleKind : unsigned char {
   root,      // The program's own configuration: services and logging belong here.
-  isolated,  // A whole configuration without services, or arguments from outside: remotecfg's.
+  isolated,  // A whole configuration without services or arguments, as remotecfg loads it.
   custom,    // The inside of a custom component.
   foreach,   // One child of a foreach.
   imported,  // The content of an import: only declares and further imports.
@@ -33,7 +33,7 @@ struct ModuleContent {
   DeclareScopePointer outer_declares;
   std::string module_path;
   std::shared_ptr<const SearchableScope> variables;
-  ObjectPointer arguments;             // Null where there can't be any.
+  ObjectPointer arguments;             // Null if the module takes no arguments.
   Occasion occasion = Occasion::load;  // The reason for loading it. Later evaluations are changes.
   SingletonContext singleton = {};
   std::function<Task<>()> stop_senders = nullptr;  // See BlockContext. Only load() may use it.
@@ -56,7 +56,7 @@ struct StructureWarning {
 struct Structure {
   explicit Structure(size_t size) : graph(size) {}
 
-  std::vector<Member> members;  // In the order of the text, services first.
+  std::vector<Member> members;  // Services first, then in the order of the text.
   Graph graph;
   std::vector<uint32_t> order;  // The order of evaluation.
   std::unordered_map<std::string_view, uint32_t> by_id;

@@ -269,7 +269,7 @@ void StructureBuilder::connect() {
       connect_declares(i, name);
     };
     if (block->kind == BlockKind::custom) connect_user(*model_, *block);
-    // Inside of a module, Grafana Alloy goes by the name alone, also for `export` and the like.
+    // In an inner module, Grafana Alloy looks up any block's name as a component, even `export`.
     if (block->module != nullptr) block->module->for_each_block(connect_user);
     connect_references(i);
     std::ranges::sort(drafts_[i].binding->references, {}, &Node::id);

@@ -26,7 +26,7 @@ class StructureBuilder {
   struct Draft {
     NodePointer node;
     std::shared_ptr<Binding> binding;
-    const Block* block;  // It is null if the node runs with defaults.
+    const Block* block;  // Null if the node runs with defaults.
   };
 
   bool read_model();

@@ -31,14 +31,14 @@ std::string folder_of(const std::string& url) {
   return slash == std::string::npos ? path : path.substr(0, slash + 1);
 }
 
-// An import that runs from its copy asks the server again after these pauses.
+// An import that runs from its disk copy retries the server with pauses between these limits.
 constexpr Duration ask_again_min = 1s;
 constexpr Duration ask_again_max = 1min;
 
 // The arguments of an import, and what follows from them.
 struct ModuleRequest {
   std::shared_ptr<const void> arguments;
-  std::string id;  // "import.http.m"
+  std::string id;  // The block's id, such as "import.http.m".
   std::string label;
   std::string module_path;
   ModuleOrigin origin;
@@ -69,7 +69,7 @@ class ComponentImport final : public ImportSource, public ComponentHost, public 
  private:
   struct Progress {
     ModuleRequestPointer wanted;
-    // It differs from `wanted` while a copy stands in for a server that hasn't answered.
+    // Differs from `wanted` while a disk copy stands in for a server that hasn't answered.
     ModuleRequestPointer applied;
   };
 
@@ -88,7 +88,7 @@ class ComponentImport final : public ImportSource, public ComponentHost, public 
   Environment& environment_;
   const std::string id_;
   const ComponentType& type_;
-  ModuleLock* const lock_;  // If it is null, no copies are kept on disk either.
+  ModuleLock* const lock_;  // If null, no copies are kept on disk either.
   const std::string folder_;
   AnyExecutor strand_;
   Event changed_;
@@ -101,7 +101,7 @@ class ComponentImport final : public ImportSource, public ComponentHost, public 
   bool was_unhealthy_ GUARDED_BY(mutex_) = false;
 
   MetricRegistry metrics_;
-  // It is set once, before `applied`, and declared last so that it is destroyed first.
+  // Set once, before `applied`. Declared last so that it is destroyed first.
   std::unique_ptr<Component> component_;
 };
 
@@ -166,7 +166,7 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
 // Applies the arguments to the component, which fetches the module. The caller holds `applying_`.
 Task<Result<>> ComponentImport::apply(ModuleRequestPointer request) {
   const Progress before = progress();
-  // With a new lock file, the copy has also asked for arguments that stay the same.
+  // With a new lock file, the trial copy has fetched the module even for unchanged arguments.
   exports_of_copy = prepared_reading(environment_, id_, *type_.arguments, request->arguments.get());
   const bool is_new = exports_of_copy != nullptr || !is_same(before.applied, request);
   if (before.wanted == before.applied && !is_new) co_return Result<>();
@@ -216,7 +216,7 @@ Task<Result<>> ComponentImport::keep_copy(ConfigSource content) {
   const auto hold = co_await applying_.lock(AsyncLock::Mode::exclusive);
   const Progress now = progress();
   if (now.wanted != now.applied) co_return Result<>();
-  // The content may be a copy itself, or belong to arguments that have been replaced.
+  // The content may come from a disk copy, or belong to arguments that have been replaced.
   const Result<ConfigSource> fetched = admitted_content();
   const std::string& text = content.files.front()->text;
   if (!fetched || fetched->files.front()->text != text) co_return Result<>();

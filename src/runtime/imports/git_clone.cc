@@ -25,8 +25,8 @@ struct Progress {
   // A thread that is abandoned while it waits for the remote leaves the folder to others.
   enum class Phase : unsigned char { local, fetching, abandoned };
   std::atomic<Phase> phase = Phase::local;
-  std::optional<Error> silence;  // If it is set, each fetch fails with it at once.
-  CheckoutBudget budget;         // Only the fetching thread uses it.
+  std::optional<Error> silence;  // If set, each fetch fails at once with this error.
+  CheckoutBudget budget;         // Only used by the fetching thread.
 
   static int64_t now_ns() { return std::chrono::steady_clock::now().time_since_epoch().count(); }
   void hear() { heard_at_ns = now_ns(); }
@@ -374,8 +374,8 @@ bool is_damaged(const Result<GitClone::Update>& update) {
 
 // Does the blocking part of an update. A clone that a power failure has damaged is cloned again,
 // but kept until the new clone is complete, because the remote may be unreachable. libgit2 doesn't
-// name all damage as such, so any failure gets a new clone, except `last_failure`, which one has
-// had too.
+// report all damage as such, so any failure leads to a new clone, unless it equals `last_failure`,
+// which a new clone didn't fix.
 Result<GitClone::Update> update_folder(const std::string& folder, const GitRevision& wanted,
                                        Progress& progress, std::string& last_failure) {
   TRY(const GitLibrary* git, git_library());
@@ -403,14 +403,14 @@ Result<GitClone::Update> update_folder(const std::string& folder, const GitRevis
 struct GitClone::Work {
   std::atomic<bool> is_busy = false;
   std::atomic<int> abandoned_threads = 0;
-  std::string last_failure;  // It belongs to the thread that has set `is_busy`.
+  std::string last_failure;  // Only used by the thread that has set `is_busy`.
 };
 
 struct GitClone::Call {
   GitRevision wanted;
   Progress progress;
   Event done;
-  std::optional<Result<Update>> result;  // It is written before `done` is notified.
+  std::optional<Result<Update>> result;  // Written before `done` is notified.
 };
 
 GitClone::GitClone(std::string folder)
@@ -463,7 +463,7 @@ Task<Result<GitClone::Update>> GitClone::run(std::shared_ptr<Call> call, StopTok
         co_await call->done.wait(stop, std::max<Duration>(silence_max - silence, 50ms));
     if (wake == Wake::notified) co_return *std::move(call->result);
     if (wake == Wake::stopped) break;
-    // Work on the clone gives no sign of life.
+    // Local work on the clone reports no progress, so a shortened timeout doesn't apply to it.
     const bool is_local = call->progress.phase == Progress::Phase::local;
     const Duration limit = is_local ? std::max(silence_max, git_silence_max) : silence_max;
     if (Progress::now_ns() - call->progress.heard_at_ns >= limit.count()) break;

@@ -28,7 +28,7 @@ Result<GitLibrary> load() {
   static DynamicLibrary library("libgit2.so." LIBGIT2_SOVERSION);
   TRY(library.load());
   const GitLibrary git{&library};
-  TRY(library.load());            // This fails if a function was missing.
+  TRY(library.load());            // Checks again, to catch a missing function.
   std::signal(SIGPIPE, SIG_IGN);  // A remote that closes during a write must not kill the process.
   if (const int code = git.libgit2_init(); code < 0) return git_failure(git, code);
   TRY(trust_system_ca_certificates(library));
@@ -55,7 +55,7 @@ bool is_damage(int area, int code) {
 Result<const GitLibrary*> git_library() {
   struct Loaded {
     Mutex mutex;
-    std::optional<GitLibrary> git GUARDED_BY(mutex);  // It never changes once it has a value.
+    std::optional<GitLibrary> git GUARDED_BY(mutex);  // Never changes once it has a value.
   };
   static Loaded loaded;
   MutexLock lock(loaded.mutex);

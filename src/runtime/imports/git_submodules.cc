@@ -45,7 +45,7 @@ Result<std::vector<GitSubmodule>> read_gitmodules(const GitLibrary& git, const s
   git_config* settings = nullptr;
   int code = git.config_open_ondisk(&settings, file.c_str());
   SubmodulesByName by_name;
-  // There is no pattern, because libgit2 1.5 leaks 20 kB for each key that doesn't match one.
+  // No pattern is passed, because libgit2 1.5 leaks 20 kB for each key that doesn't match one.
   if (code == 0) code = git.config_foreach_match(settings, nullptr, note_setting, &by_name);
   git.config_free(settings);
   if (code < 0) return git_failure(git, code);

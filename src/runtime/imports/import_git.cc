@@ -126,7 +126,7 @@ Result<ConfigSource> read_inside(const std::string& folder, const std::string& p
   return content;
 }
 
-// The clones of copies outlast their other folders, because the commit fetches from them.
+// A trial's clones outlast its other folders, because the reload's commit fetches from them.
 const std::string& folder_for_clones(const Environment& environment) {
   return environment.preparation != nullptr ? environment.preparation->folder->path
                                             : environment.options.storage_path;
@@ -229,7 +229,7 @@ class GitSource final : public ImportSource {
     GitClone* clone = keeps_apart ? &next_clone_ : &clone_;
     auto updated = co_await clone->update(wanted, stop, silence_max);
     const bool is_same_revision = !wanted.is_commit && wanted == present_arguments().wanted();
-    // Until a fetch has worked, the second clone is that of an earlier run, and may be behind.
+    // Until a fetch has worked, `next_clone_` is left from an earlier run, and may be outdated.
     has_fetched_next_ |= keeps_apart && updated && !updated->is_offline;
     if (keeps_apart && (!updated || (!has_fetched_next_ && is_same_revision))) {
       const Error reason = updated ? updated->fetched.error() : updated.error();
@@ -289,10 +289,10 @@ class GitSource final : public ImportSource {
   // components read the files in `clone_`, and so does a start without the network.
   GitClone next_clone_;
   AsyncLock pulling_;
-  // These two describe what is checked out in `clone_`. Only holders of `pulling_` use them.
+  // The next two members describe the checkout in `clone_`. `pulling_` guards them.
   std::string installed_commit_;
   bool is_installed_whole_ = false;  // After a failed fetch, a submodule may be missing.
-  bool has_fetched_next_ = false;    // Only holders of `pulling_` use it.
+  bool has_fetched_next_ = false;    // Guarded by `pulling_`.
   Event changed_;
   Mutex mutex_;
   GitImport arguments_ GUARDED_BY(mutex_);

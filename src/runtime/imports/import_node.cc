@@ -199,7 +199,7 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
     co_return std::unexpected(invalid(name, "the module contains itself; does one import itself?"));
   if (component_ceiling_bytes(environment_, Building::new_node) == 0) {
     const MutexLock lock(mutex_);
-    seen_.clear();  // The same content may fit into the next load.
+    seen_.clear();  // Try the same content again at the next load, when memory may suffice.
     co_return std::unexpected(invalid(name, component_ceiling_error().message()));
   }
   ModuleContent module_content{.module_path = content.module_path, .occasion = occasion};

@@ -41,7 +41,7 @@ class ImportNode final : public Node {
 
   struct Offer {
     ConfigSource content;
-    std::string refusal = {};  // It is empty until a reload has refused the content.
+    std::string refusal = {};  // Empty until a reload has refused the content.
   };
   std::optional<Offer> open_offer() const;
   // Does nothing if another content has been offered since.
@@ -52,13 +52,13 @@ class ImportNode final : public Node {
   std::string mount() const { return source_->mount(); }
   // Returns the content in the snapshot if it is new. With --config.on-failure=keep, it offers it.
   Task<std::optional<ConfigSource>> read_again(FileSnapshotPointer files);
-  // Without that flag, this lets the import use the content.
+  // Without --config.on-failure=keep, this lets the import use the content.
   void permit(const ConfigSource& content);
 
   // The reason why imported content isn't used, worded for the log and for the health.
   struct Rejection {
     std::string_view log_message;
-    std::string file;  // It is empty if no particular file is at fault.
+    std::string file;  // Empty if no particular file is at fault.
     std::string health_message;
     std::string reason;
   };
@@ -96,13 +96,13 @@ class ImportNode final : public Node {
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::string module_path_ GUARDED_BY(mutex_);
-  std::string outer_digests_ GUARDED_BY(mutex_);  // These stand for the imports around this one.
+  std::string outer_digests_ GUARDED_BY(mutex_);  // The digests of the enclosing imports.
   // Only a remote import stores its arguments. A prepared reload with equal ones needn't fetch.
   std::optional<Value> arguments_ GUARDED_BY(mutex_);
   std::optional<ConfigSource> good_content_ GUARDED_BY(mutex_);
   std::optional<Offer> offer_ GUARDED_BY(mutex_);
   std::string seen_ GUARDED_BY(mutex_);       // The fingerprint of the last content, valid or not.
-  std::string permitted_ GUARDED_BY(mutex_);  // This is a fingerprint too.
+  std::string permitted_ GUARDED_BY(mutex_);  // The fingerprint of the content given to permit().
   bool is_good_ GUARDED_BY(mutex_) = false;   // The last content was a valid module.
   bool source_failed_ GUARDED_BY(mutex_) = false;  // The source failed, so newer content may exist.
   // Holds the nested imports; null before the first load.

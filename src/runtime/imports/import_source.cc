@@ -32,7 +32,7 @@ class StringSource final : public ImportSource {
   Task<std::expected<ConfigSource, Failure>> evaluate(BlockContext context) override {
     auto arguments = decode_import<StringArguments>(context);
     if (!arguments) co_return std::unexpected(std::move(arguments).error());
-    // A text within the text of another import has that one's gaps and secrets.
+    // A text nested in another import's text inherits whether that has empty parts or is secret.
     const auto inherits = [&](std::string_view name) {
       return context.scope->resolve({&name, 1}).names > 0;
     };

@@ -35,7 +35,7 @@ class ImportSource {
   // Tells whether the content has been put together with a part that is empty.
   virtual bool has_gap() const { return false; }
   virtual bool is_secret() const { return false; }
-  // Only a source of files that lie in a mount (file_snapshot.h) needs these three.
+  // The next three methods are only for sources whose files are in a mount (file_snapshot.h).
   virtual std::string mount() const { return ""; }
   virtual Task<Result<ConfigSource>> read_from(FileSnapshotPointer) { co_return fail("no file"); }
   virtual void look_again() {}  // Makes run() read the files soon.
@@ -49,7 +49,7 @@ std::unique_ptr<ImportSource> make_import_source(std::string_view name, const st
 // Makes the source of an import.git block. It is defined in import_git.cc.
 std::unique_ptr<ImportSource> make_git_import(const std::string& id, Environment& environment);
 
-// These two pass the content that the copy of an import has got on to the commit of its load.
+// The next two functions pass the content that an import's trial copy got on to the commit.
 template <class Arguments>
 void note_content(const Environment& environment, const std::string& id, const Arguments& arguments,
                   const ConfigSource& content) {

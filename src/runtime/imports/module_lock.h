@@ -23,7 +23,7 @@ struct ModuleOrigin {
 
 struct LockedModule {
   std::string sha256;
-  std::string commit = {};  // Only for Git.
+  std::string commit = {};  // The commit id; only set for Git.
 
   bool operator==(const LockedModule&) const = default;
 };

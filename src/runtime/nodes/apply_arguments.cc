@@ -23,7 +23,7 @@ constexpr uint64_t change_bytes_min = uint64_t{512} << 20;
 
 struct Application {
   std::optional<Result<>> result;
-  std::optional<Event> ended;  // It is only made for a component that waits.
+  std::optional<Event> ended;  // Only created if the component suspends.
 };
 
 // The value is cached for 2 ms, because a system call per component would slow a load down.
@@ -88,7 +88,7 @@ Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void>
   const AnyExecutor own = co_await boost::asio::this_coro::executor;
   const auto application = std::make_shared<Application>();
   {
-    // On a strand that the caller is in, a coroutine runs during this call until it first waits.
+    // If the caller is on the strand, the coroutine runs under this ceiling until it first waits.
     const MemoryCeiling ceiling(ceiling_bytes);
     const CompilationStop compilation_stop(std::move(stop));
     boost::asio::co_spawn(strand ? strand : own,

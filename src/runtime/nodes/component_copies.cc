@@ -1,4 +1,4 @@
-// A component's node uses these functions when it is a copy, in a trial or a forecast of ports.
+// A component's node uses these functions when it is a copy, in a trial load or a port forecast.
 #include "component/role.h"
 #include "runtime/nodes/component_node.h"
 #include "runtime/nodes/node_scope.h"
@@ -99,8 +99,8 @@ void ComponentNode::inherit_exports() {
   preparation->lacks_exports = true;
 }
 
-// Tells whether this copy has read a text that the running node has refused, and that the trial
-// does without.
+// Tells whether this trial copy has read a text that the running node has refused and that the
+// trial leaves out.
 bool ComponentNode::has_read_held_text() {
   const Preparation& preparation = *environment_.preparation;
   const std::string global_id = join_path(module_id_, id());
@@ -123,7 +123,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   if (running_arguments &&
       !preparation.compare(global_id, type_, running_arguments.get(), arguments.get()))
     co_return Outcome();
-  // The outage of a server that a token is used for must not keep the token from its other users.
+  // A server that is down must not keep a new token from reaching the token's other users.
   if (preparation.tries_only_texts() && running_arguments && exports_only_texts(type_)) {
     preparation.changed_readers.insert(global_id);
     co_return Outcome();

@@ -58,7 +58,7 @@ ComponentNode::~ComponentNode() = default;
 Outcome ComponentNode::outcome_of(std::string_view doing, const Result<>& result) {
   if (result) return {};
   const std::string reason = hide_url_secrets(result.error().message());
-  // A retry would come after the load, and so take the memory that its ceiling has refused.
+  // A failure at the memory ceiling isn't retried, since a retry after the load would bypass it.
   const bool may_pass = reason != component_ceiling_error().message();
   return std::unexpected(
       Failure{.message = fmt::format("{} component: {}", doing, reason), .may_pass = may_pass});
@@ -82,7 +82,7 @@ std::expected<ComponentNode::Arguments, Failure> ComponentNode::decode_arguments
 }
 
 Task<Outcome> ComponentNode::evaluate(BlockContext context) {
-  // A running component keeps its exports when its block fails, so its copy does too.
+  // A running component keeps its exports when its block fails, so its trial copy does too.
   const Arguments borrowed = environment_.preparation != nullptr ? borrow_from_running() : nullptr;
   auto decoded = decode_arguments(context);
   if (!decoded) co_return std::unexpected(std::move(decoded).error());
@@ -140,7 +140,7 @@ void ComponentNode::note_guards(const BlockContext& context) {
 Task<Outcome> ComponentNode::apply(BlockContext context, Arguments arguments) {
   std::shared_ptr<Instance> instance;
   Arguments running;
-  // The components behind this one have been updated by now, and those in front come next.
+  // Downstream components have been updated by now, and upstream ones come next.
   const LoadObserver* const stores = environment_.options.services.find<LoadObserver>();
   const bool is_outdated = is_running_ && stores != nullptr &&
                            stores->stores_for_former_owner(join_path(module_id_, id()));
@@ -227,7 +227,7 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   if (type_.exports != nullptr && takes_telemetry(type_)) {
     ++environment_.pipeline_updates;
     auto* const gate = environment_.options.services.find<HandoverGate>();
-    // A standstill has closed the gate, and would end if this waited.
+    // In a standstill the gate is already closed, and waiting here would end the standstill.
     if (gate != nullptr && is_running_ && !is_in_standstill()) closure = co_await gate->close();
   }
   const Result<> updated = co_await apply_to(instance.get(), arguments);
@@ -278,7 +278,7 @@ void ComponentNode::evaluated(const Outcome& outcome, WallTime now) {
                                : Result<>();
   if (!guarded) make_logger().warn(guarded.error().message());
   health_.evaluated(guarded ? outcome : Outcome(failed(guarded.error().message())), now);
-  std::unique_ptr<const Shown> outdated;  // It is destroyed outside of the lock.
+  std::unique_ptr<const Shown> outdated;  // Destroyed after the lock is released.
   const MutexLock lock(mutex_);
   outdated.swap(before_update_);
 }

@@ -22,7 +22,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
 
   const ComponentType& type() const { return type_; }
   bool is_authenticator() const;
-  bool lets_nobody_in() const;  // Only an authenticator can answer with true.
+  bool lets_nobody_in() const;  // Can only be true for an authenticator.
   bool has_guard() const;
   // Returns the arguments and exports, or nothing before the component has been built.
   std::optional<ComponentValues> values() const;
@@ -125,7 +125,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   std::atomic<bool> is_singleton_ = false;
   std::atomic<bool> is_half_moved_ = false;
   GuardsInText guards_in_text_;
-  uint64_t pipeline_updates_ = 0;  // Their number at the last evaluation that has succeeded.
+  uint64_t pipeline_updates_ = 0;  // Environment::pipeline_updates at the last good evaluation.
 
   mutable Mutex mutex_;
   std::shared_ptr<Instance> instance_ GUARDED_BY(mutex_);

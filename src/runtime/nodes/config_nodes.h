@@ -24,7 +24,7 @@ class LoggingNode final : public PassiveNode {
 
  private:
   std::shared_ptr<LogSink> sink_;
-  OwnLogs* own_logs_;  // It is null if the program has no such service.
+  OwnLogs* own_logs_;  // Null if the program has no such service.
   const bool is_copy_;
 };
 
@@ -38,7 +38,7 @@ class TracingNode final : public PassiveNode {
   Task<> close() override;
 
  private:
-  Tracer* tracer_;  // It is null if the program has no tracer.
+  Tracer* tracer_;  // Null if the program has no tracer.
 };
 
 // The block of a service, such as http.

@@ -95,7 +95,7 @@ CustomNode::CustomNode(Environment& environment, std::string_view name, std::str
       exports_(Object::sorted({})) {}
 
 Task<Outcome> CustomNode::evaluate(BlockContext context) {
-  // A running component keeps its exports when its block fails, so its copy does too.
+  // A running component keeps its exports when its block fails, so its trial copy does too.
   if (environment_.preparation != nullptr && module() == nullptr) {
     if (const auto* running = environment_.preparation->find_running<CustomNode>(module_id_))
       set_exports(running->value()->as_object());
@@ -204,7 +204,7 @@ Task<> CustomNode::close() {
 }
 
 void CustomNode::discard(WallTime now) {
-  const auto ended = module();  // It is destroyed outside of the lock.
+  const auto ended = module();  // Destroyed after the lock is released.
   health_.switched_off(now);
   MutexLock lock(mutex_);
   module_.reset();

@@ -14,7 +14,7 @@ namespace {
 class ScopeWithDefinitions final : public SearchableScope,
                                    public std::enable_shared_from_this<ScopeWithDefinitions> {
  public:
-  // This is the block of a custom component, in the module around it.
+  // The block that uses a custom component, and the module that contains that block.
   struct User {
     std::shared_ptr<const ScopeWithDefinitions> module;
     std::shared_ptr<const Binding> binding;

@@ -88,7 +88,7 @@ syntax::Diagnostics check_template(Environment& environment, const syntax::Block
     if (component == nullptr) continue;
     const BlockText::Tree text = binding->text.tree();
     if (std::ranges::any_of(text.block->body, is_lifecycle))
-      continue;  // It may never be evaluated.
+      continue;  // A block with a lifecycle may never be evaluated.
     errors.merge(check_block(*component->type().arguments, *text.block, text.file->name()));
   }
   return errors;
@@ -158,8 +158,8 @@ Task<Outcome> ForeachNode::evaluate(BlockContext context) {
   co_return co_await load_children(std::move(context), block, std::move(arguments));
 }
 
-// Tells whether this is a copy whose items may only come after the commit, from a new discovery.
-// The mistakes of a template that has no items today aren't new.
+// Tells whether this is a trial copy whose items may only come after the commit, from a new
+// discovery. If the running foreach has no items either, its template's errors aren't new.
 bool ForeachNode::awaits_first_items() const {
   const Preparation* const preparation = environment_.preparation;
   if (preparation == nullptr || !preparation->lacks_exports) return false;
@@ -192,7 +192,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
     room.keep_places(std::max(room_.places(), children_.size()));
   }
 
-  // Between loads, these mostly change because the collection is made of them.
+  // Between loads, outer values mostly change because the collection is built from them.
   const auto former_values = std::exchange(outer_values_, outer_values_in(*context.scope));
   const bool has_other_values = context.occasion == Occasion::load &&
                                 !std::ranges::equal(former_values, outer_values_, is_same);
@@ -320,7 +320,7 @@ Task<> ForeachNode::close() {
 }
 
 void ForeachNode::discard(WallTime now) {
-  const auto ended = modules();  // They are destroyed outside of the lock.
+  const auto ended = modules();  // Destroyed after the lock is released.
   health_.switched_off(now);
   MutexLock lock(mutex_);
   children_.clear();

@@ -26,7 +26,7 @@
 
 namespace alloy::runtime {
 
-// The graph looks for changes, and so has to ask is_same().
+// Deleted, because the graph must use is_same() to detect changes.
 bool equal(const Value& left, const Value& right) = delete;
 
 class Module;
@@ -54,7 +54,7 @@ struct SingletonContext {
 
 // The context of an evaluation.
 struct BlockContext {
-  // It is null if the configuration has no such block, and defaults apply.
+  // Null if the configuration has no such block, and defaults apply.
   const syntax::BlockStatement* block;
   // A local value has this instead of `block`.
   const syntax::AttributeStatement* attribute = nullptr;
@@ -65,13 +65,13 @@ struct BlockContext {
   Occasion occasion = Occasion::load;
   SingletonContext singleton = {};
   std::shared_ptr<EvaluationBudget> budget;
-  // Stops the sources that send to the node. It is null unless all nodes are being evaluated.
+  // Stops the sources that send to the node. Null unless all nodes are being evaluated.
   std::function<Task<>()> stop_senders = nullptr;
-  FileSnapshotPointer files = nullptr;  // It is null unless all nodes are being evaluated.
+  FileSnapshotPointer files = nullptr;  // Null unless all nodes are being evaluated.
   bool is_sketch = false;               // Values may be unknown (sketch/unknown.h).
 
   Evaluation evaluation() const { return {*scope, file->name(), *budget}; }
-  // A value that fails while the program runs shuts no server that was open by choice.
+  // A value that fails between loads doesn't shut a server that was deliberately unguarded.
   GuardsInText::Switch wanted_guards() const {
     return occasion == Occasion::load ? GuardsInText::Switch::in_doubt : GuardsInText::Switch::on;
   }
@@ -95,13 +95,13 @@ struct NodeSchedule {
   bool is_pending = false;    // Another evaluation is needed after the current one.
   Duration retry_delay{};     // The delay before a temporarily failed evaluation is retried.
   bool is_retrying = false;
-  bool is_postponed = false;  // An evaluation of all nodes has left it out; see find_postponed().
-  bool is_waiting = false;    // Its last evaluation needed an export that is lacking.
+  bool is_postponed = false;  // A full evaluation skipped the node; see find_postponed().
+  bool is_waiting = false;    // The last evaluation needed an export that is missing.
   // An evaluation failed temporarily before the module ran, so it is retried at the start.
   bool is_retried_at_start = false;
-  // The former text is void until the next load, for example because a new one has a guard.
+  // Why the old block is invalid until the next load, for example because a new one has a guard.
   std::string shut_reason;
-  std::shared_ptr<NodeTask> task;  // It is null if the node isn't started.
+  std::shared_ptr<NodeTask> task;  // Null if the node isn't started.
 };
 
 // Says why the last evaluation of a node has failed.
@@ -128,7 +128,8 @@ class Node : public std::enable_shared_from_this<Node> {
   std::string_view label() const {
     return std::string_view(id_).substr(std::min(name_size_ + 1, id_.size()));
   }
-  const std::string& id() const { return id_; }  // "prometheus.scrape.a"
+  // Returns the block's id, such as "prometheus.scrape.a".
+  const std::string& id() const { return id_; }
   // Returns the id split at its dots, which is how expressions refer to the node.
   std::vector<std::string_view> path() const;
 
@@ -198,7 +199,7 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
 
   NodeSchedule schedule;
-  Current<NodeFailure> failure;  // It is null after a success.
+  Current<NodeFailure> failure;  // Null after a successful evaluation.
   // The nodes that the last successful evaluation referred to. This node may still send to them.
   Current<std::vector<std::weak_ptr<const Node>>> used_nodes;
 

@@ -91,7 +91,7 @@ bool NodeHealth::set_refusal(std::string_view reason, WallTime now) {
   return true;
 }
 
-// A restart wouldn't help after a refusal either: it would fail for the new content.
+// Refused content counts like an outage, since a restart would fail on that content too.
 bool NodeHealth::has_only_outage() const {
   MutexLock lock(mutex_);
   const bool has_reported = reported_ && reported_->state >= HealthState::unhealthy;

@@ -15,8 +15,8 @@
 
 namespace alloy::runtime {
 
-// An imported module has this variable, which no expression can spell. It has a digest of each
-// content that has led to the module, and of the module's own.
+// The name of a hidden variable of imported modules. It holds the digests of the module's content
+// and of each import that led to it.
 inline constexpr std::string_view import_digests_name = "import digests";
 
 // The variables of a module: module_path, and a foreach child's item.

@@ -60,7 +60,7 @@ void add_secrets(const Schema& schema, syntax::Body body, const Evaluation& eval
   }
 }
 
-// Marks each stretch between two separators that the test accepts.
+// Marks each part of the message between two separators for which `is_secret` is true.
 void mark_stretches(std::string_view message, char separator, const auto& is_secret,
                     std::vector<bool>& marks) {
   for (size_t begin = message.find(separator); begin < message.size();) {
@@ -78,7 +78,7 @@ void mark_parts(std::string_view message, const std::string& secret, std::vector
     return text.size() >= quoted_size_min && (secret.contains(text) || escaped.contains(text));
   };
   for (const char quotation : {'\'', '"', '`'}) mark_stretches(message, quotation, is_part, marks);
-  // An error in a document may name its words without quotes. Plain ones are names of settings.
+  // A parser's error may cite words without quotes. Plain lower-case words are setting names.
   const auto is_secret_word = [&](std::string_view word) {
     const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || c == '_'; };
     word = trim(word, ":,\n");

@@ -11,7 +11,7 @@ inline constexpr std::string_view secret_text_name = "secret text";
 
 // `schema` is null for a block that is no built-in component.
 void hide_quoted_secrets(Failure& failure, const Schema* schema, const BlockContext& context);
-// Does so for errors in the text of a module with these variables, which may be null.
+// Hides secrets in the errors for a module's text. `variables` are the module's, or null.
 void hide_quoted_secrets(syntax::Diagnostics& diagnostics, const Scope* variables);
 
 }  // namespace alloy::runtime

@@ -20,7 +20,7 @@ bool has_new_guard_text(const std::shared_ptr<Module>& root, const TextOffers& k
 
 Task<> stop_for_guard_text(std::shared_ptr<Module> root, TextOffers known, StopSource trial,
                            StopToken end) {
-  // Most trials have ended by then.
+  // Most trial loads end before the first check.
   constexpr Duration pause = std::chrono::milliseconds(500);
   while (co_await sleep_for(pause, end) == Wake::elapsed)
     if (has_new_guard_text(root, known)) break;

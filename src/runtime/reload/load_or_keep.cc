@@ -20,7 +20,7 @@ namespace {
 
 using Loaded = std::expected<void, ModuleFailure>;
 
-// This stands for the id of a port's holder if that is a service, which gives it up by itself.
+// The holder id of a port that belongs to a service, which releases the port by itself.
 constexpr const char* held_by_service = "";
 
 std::unexpected<ModuleFailure> refused(std::string_view id, std::string_view message) {
@@ -88,7 +88,7 @@ Task<std::vector<Preparation::PortWish>> find_held_ports(Environment* copies) {
   co_return held;
 }
 
-// A server that is to listen on all addresses also needs those on which others have the same port.
+// Listening on all addresses conflicts with other servers that use the port on any one address.
 bool is_shared_with_others(const net::DryRunPorts::RefusedBind& wanted,
                            const std::vector<Preparation::PortWish>& held) {
   std::set<std::string_view> hosts;
@@ -308,7 +308,7 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
   co_return co_await commit(root, std::move(next), *std::move(prepared));
 }
 
-// A failure that no new text reaches holds back none.
+// Accepts or refuses new texts. A failure that none of them affects doesn't hold them back.
 Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent in_force,
                                     TextOffers texts, OfferedModules modules) {
   const StopToken stop = environment_.options.stop;
@@ -363,7 +363,7 @@ Task<std::expected<void, Refusal>> LoadOrKeep::commit(std::shared_ptr<Module> ro
   environment_.inherited_exports.set(
       std::make_shared<const InheritedExports>(preparation->inherited));
   const auto folder_with_clones = std::move(preparation->folder);
-  preparation.reset();  // It would keep removed components alive.
+  preparation.reset();  // The trial's state would keep removed components alive.
   if (next.new_lock != nullptr)
     options.module_lock->enforce(next.new_lock->entries(), options.lock_file);
   Loaded loaded = co_await root->load(std::move(next.content));

@@ -22,8 +22,8 @@ class NewestFile {
   }
   bool has(std::string_view block) const {
     if (file_ != nullptr) return blocks_.contains(block);
-    // A syntax error in another block must not hold a token back. The text doesn't count if it is
-    // in a comment, or only the beginning of an expression.
+    // The file has a syntax error, which must not hold a new token back, so search its text. A
+    // match doesn't count if it is in a comment, or only the start of an expression.
     const std::string_view text = text_;
     for (size_t at = 0; (at = text.find(block, at)) != text.npos; ++at) {
       const std::string_view before = text.substr(0, at);
@@ -50,7 +50,7 @@ class NewestFile {
 
   const std::string text_;
   syntax::FilePointer file_;
-  std::set<std::string_view> blocks_;  // These point into `file_`.
+  std::set<std::string_view> blocks_;  // The views point into `file_`.
 };
 
 // Returns the ids of the outdated nodes of a mount, by the owners of their files.

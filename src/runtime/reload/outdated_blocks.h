@@ -1,5 +1,5 @@
-// Finds the running blocks that a ConfigMap no longer has. The texts of its new generation belong
-// to their successors: a new token must not meet the URL of such a block.
+// Finds the running blocks that a ConfigMap no longer has. Its new files belong to the blocks that
+// replace them: a new token must not be sent to an old block's URL.
 #pragma once
 
 #include <functional>

@@ -10,7 +10,7 @@
 namespace alloy::runtime {
 namespace {
 
-// A sidecar asks for the reload within seconds. Without one, a token must still be renewed.
+// A sidecar requests the reload within seconds. If none comes, a new token must still be applied.
 constexpr Duration reload_wait_max = 10s;
 // Requests that overlap could otherwise hold a change back for ever.
 constexpr Duration server_wait_max = 1min;
@@ -55,7 +55,7 @@ std::shared_ptr<void> PendingChanges::take_snapshot() {
   return {&environment_, [](Environment* environment) { environment->files.set(nullptr); }};
 }
 
-// The function that reads knows no snapshots, so a swap meanwhile calls for a new one.
+// The read function ignores snapshots, so the files are read again after a swap of the mount.
 Task<Result<ConfigSource>> PendingChanges::read_config(std::string path) {
   config_path_ = std::move(path);
   awaits_reload_since_.reset();
@@ -139,7 +139,7 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
       if (offer.ties.contains(import)) change.with_modules.insert(id);
   }
 
-  std::set<std::string> waiting;  // It has the ids of texts and of imports.
+  std::set<std::string> waiting;  // The ids of the texts and imports that must wait.
   if (const auto mount = environment_.config_mount.get()) {
     waiting = texts_in_mount(change.texts, *mount);
     for (const auto& [id, own] : mount_by_import)
@@ -149,7 +149,7 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
     if (!waiting.empty())
       for (const std::string& id : mount_by_import | std::views::keys) waiting.insert(id);
   }
-  // While an evaluation in order waited for its module, no other could begin there.
+  // An ordered evaluation that waits for its module would block all other evaluations there.
   const OrderedTexts ordered = find_ordered_texts(root, change);
   change.with_modules.insert(ordered.for_imports.begin(), ordered.for_imports.end());
   for (const std::string& id : ordered.for_imports) {
@@ -172,7 +172,7 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
   co_return change;
 }
 
-// An import that no text has taken along applies its content by itself, since that may take long.
+// An import that didn't change with a text applies its content itself, since that may take long.
 Task<> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
   const RunningNodes all = change.modules.empty() ? RunningNodes() : nodes_of(root);
   // A module may wait for a server, so the texts that don't need it go first.
@@ -183,7 +183,7 @@ Task<> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
     if (auto* const import = find_node<ImportNode>(all, id)) import->permit(content);
 }
 
-// A load may be about to give the text a companion that is read from its snapshot.
+// Skips texts that a load may be about to pair with another text read from its snapshot.
 bool PendingChanges::export_lone_texts(const std::shared_ptr<Module>& root) const {
   std::optional<std::set<std::string>> mounts;
   return runtime::export_lone_texts(root, [&](const std::string& mount) {

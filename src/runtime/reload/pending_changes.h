@@ -28,7 +28,7 @@ class PendingChanges {
   bool has_waiting() const { return has_waiting_; }
   static constexpr Duration retry_pause = std::chrono::milliseconds(500);
 
-  // These two are for controllers that don't keep the former configuration on a failure.
+  // The next two methods are for controllers without --config.on-failure=keep.
   static Task<> apply(std::shared_ptr<Module> root, TextChange change);
   bool export_lone_texts(const std::shared_ptr<Module>& root) const;
 
@@ -41,8 +41,8 @@ class PendingChanges {
 
   Environment& environment_;
   std::string config_path_;
-  std::set<std::string> config_files_;  // It lacks those that were converted from other formats.
-  std::string config_hash_;             // No text waits for a reload of this content.
+  std::set<std::string> config_files_;  // Excludes files converted from other formats.
+  std::string config_hash_;  // Texts don't wait for a reload while the files have this hash.
   std::optional<SteadyTime> awaits_reload_since_;
   std::optional<SteadyTime> awaits_server_since_;
   bool has_waiting_ = false;

@@ -15,8 +15,8 @@ namespace alloy::runtime {
 struct NodeForecast {
   struct Move {
     RunningNode source;
-    std::set<std::string> ports;     // The numbers of the ports that it has now.
-    std::set<std::string> given_up;  // It is never empty.
+    std::set<std::string> ports;     // The port numbers that the source has now.
+    std::set<std::string> given_up;  // The ports that it gives up; never empty.
   };
   std::vector<Move> moves;    // These sources give up ports.
   bool may_redirect = false;  // The data that the node takes may reach another destination.

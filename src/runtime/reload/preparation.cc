@@ -329,7 +329,7 @@ std::set<std::string> Preparation::certain_failures(std::set<std::string> failin
   if (unknown.empty()) return failing;
   std::erase_if(failing, [&](const std::string& id) {
     const auto copy = copies.find(id);
-    // A copy without a failure lacks a port, which any other may be about to give up.
+    // A trial copy without an error only lacks a port, which another node may be about to release.
     return copy == copies.end() || copy->second.member.node->failure.get() == nullptr ||
            waits_for_another(copy->second) ||
            std::ranges::any_of(with_used_values(with_their_modules({id}), copies),

@@ -86,7 +86,7 @@ struct Preparation {
   InheritedExports inherited = {};  // See ComponentNode::inherit_exports().
   bool lacks_exports = false;  // A new component only exports once it runs, as a discovery does.
   bool has_changed_guard = false;
-  // The new texts change these, whose next content the trial doesn't know.
+  // The readers that the new texts reconfigure. The trial doesn't know their next content.
   std::set<std::string> changed_readers = {};
   ReloadEffects effects = {};
   std::set<std::string> excused = {};
@@ -116,15 +116,15 @@ struct Preparation {
   // Adds the ids of the nodes whose values reach these copies, directly or through other values.
   std::set<std::string> with_used_values(std::set<std::string> ids,
                                          const RunningNodes& copies) const;
-  // Returns only the `texts` among them.
+  // Like with_used_values(), but returns only the ids that are in `texts`.
   std::set<std::string> texts_used_by(std::set<std::string> ids, const RunningNodes& copies) const;
   bool tries_only_texts() const { return offered_modules == OfferedModules::none; }
-  // A refusal would leave the former password valid. `before` may be null.
+  // Notes a changed guard, as refusing it would keep the old password valid. `before` may be null.
   void note_changed_guard(const Schema& schema, const void* before, const void* after);
   // Tells whether the texts that haven't been refused yet must pass, even if a copy has failed.
   bool may_revoke_password(const RunningNodes& copies) const;
-  // Returns the authenticators that a server uses and that would newly let nobody in. A text that
-  // changes by itself may revoke a password, so it has none.
+  // Returns the authenticators that a server uses and that would newly refuse all clients. There
+  // are none if only a text changes, since that may be meant to revoke a password.
   std::set<std::string> new_lockouts(const RunningNodes& copies) const;
   // Leaves out the failures that the unknown next content of a reader or an import might mend.
   std::set<std::string> certain_failures(std::set<std::string> failing,

@@ -26,7 +26,7 @@ struct ReloadEffect {
   std::vector<std::string> arguments = {};
   // These keys name the destinations of the queues of an added or changed component.
   std::set<std::string> reader_keys = {};
-  std::string_view doubt = {};  // This constant says why the commit may fail after all.
+  std::string_view doubt = {};  // Why the commit may still fail; points to a constant.
 };
 
 using ReloadEffects = std::map<std::string, ReloadEffect>;  // The key is the global id.

@@ -19,7 +19,7 @@ namespace {
 constexpr int standstill_attempts_max = 50;
 // The number of strands is limited, because entering each one takes room on the stack.
 constexpr size_t standstill_strands_max = 500;
-// Threads that wait at a door read no sockets, so a longer standstill would lose datagrams.
+// Threads blocked by a standstill read no sockets, so a longer one would lose datagrams.
 constexpr Duration standstill_time_max = 200ms;
 
 using DoorPointer = std::shared_ptr<ReceiverDoor>;

@@ -19,9 +19,9 @@ constexpr Duration reading_time_max = 2s;
 struct Reach {
   std::set<const Node*> nodes;  // Null stands for all ports, which sources may swap.
   std::shared_ptr<Module> outermost;
-  // Evaluations that run side by side could give a node the new text on only one of two ways.
+  // Concurrent evaluations could give a node the new text along only one of two paths.
   bool needs_order = false;
-  bool has_guard = false;  // It is only set for Inside::by_arguments.
+  bool has_guard = false;  // Only set for Inside::by_arguments.
 
   void note_module(const std::shared_ptr<Module>& module) {
     if (outermost == nullptr || module->id().size() < outermost->id().size()) outermost = module;
@@ -65,7 +65,8 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all,
   Reach reach;
   std::map<const Node*, int> ways;
   std::set<const Node*> with_value;
-  std::vector<std::pair<RunningNode, bool>> open;  // The flag says that the value gets there.
+  // The bool is true if the text's value gets there.
+  std::vector<std::pair<RunningNode, bool>> open;
   for (const std::string& id : with_their_modules({text_id})) {
     const auto found = all.find(id);
     if (found == all.end()) continue;
@@ -192,7 +193,7 @@ Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPoi
     std::set<std::string> companions = with_companions(new_ids_in(offers), all);
     if (companions.empty() && (readers.empty() || round > 0)) break;
     if (!companions.empty() && co_await sleep_for(offers_settle_time, stop) == Wake::stopped) break;
-    // A companion may lie in another mount, which has been swapped during the pause.
+    // A related text may be in another mount, which may have been swapped during the pause.
     if (round > 0) co_await catch_up();
     readers.merge(companions);
     const auto all_have_read = std::make_shared<Event>();
@@ -211,7 +212,7 @@ Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPoi
     if (std::ranges::equal(former, offers, {}, text, text)) break;
   }
   for (const auto& reader : asked) reader->read_again(nullptr, nullptr);
-  // Half of a change would otherwise decide where the last data goes.
+  // After a stop, apply nothing: half of a change could send the last data to the wrong place.
   co_return stop.stop_requested() ? TextOffers() : offers;
 }
 

@@ -41,9 +41,9 @@ struct TextChange {
 };
 
 struct OrderedTexts {
-  std::shared_ptr<Module> module;  // It contains all that the texts reach.
+  std::shared_ptr<Module> module;  // The module that contains all nodes that the texts reach.
   TextOffers texts = {};
-  std::set<std::string> for_imports = {};  // These of them are the text or the path of a module.
+  std::set<std::string> for_imports = {};  // The texts that are a module's content or path.
 };
 // Returns the texts whose users have to be evaluated in the order of a load.
 OrderedTexts find_ordered_texts(const std::shared_ptr<Module>& root, const TextChange& change);

@@ -28,7 +28,7 @@ struct TextOffer {
   // The text belongs to new blocks of these imports; "" stands for the configuration. See
   // outdated_blocks.h.
   std::set<std::string> ties = {};
-  bool is_urgent = false;  // Its ties don't hold it back, as when it may revoke a password.
+  bool is_urgent = false;  // Applied despite `ties`, as when it may revoke a password.
 };
 using TextOffers = std::map<std::string, TextOffer>;  // The key is the global id.
 

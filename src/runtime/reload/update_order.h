@@ -38,7 +38,7 @@ struct UpdateOrder {
   std::map<size_t, Standstill> standstills;
   std::set<size_t> standstill_ends;
   std::set<uint32_t> left_out;   // These nodes of the next structure aren't evaluated.
-  std::set<uint32_t> postponed;  // These are evaluated afterwards; see find_postponed().
+  std::set<uint32_t> postponed;  // Nodes evaluated afterwards; see find_postponed().
 };
 // `previous` is null at the first load. The nodes in `outdated` use a value that has changed.
 UpdateOrder order_updates(const Structure* previous, const Structure& next,
@@ -64,8 +64,8 @@ bool may_wait_for_server(const Node& node);
 // The nodes that send data to a module.
 struct Senders {
   std::vector<uint32_t> sources;  // These are node indices in the previous structure.
-  std::set<uint32_t> users;       // These are indices in the next one, and are evaluated later.
-  bool has_export = false;        // Further senders may be outside.
+  std::set<uint32_t> users;       // Indices in the next structure; evaluated later.
+  bool has_export = false;        // Further senders may be outside of the module.
 };
 Senders find_senders(const Structure& previous, const Structure& next, const Node& module);
 

@@ -21,7 +21,7 @@ constexpr uint64_t steps_per_node = 100;
 constexpr uint64_t bytes_per_text_byte = 26;
 constexpr int module_depth_max = 50;
 
-// It stands between all blocks and the standard library.
+// This scope lies between the blocks and the standard library, and hides machine-specific values.
 class ScopeWithoutMachine final : public SearchableScope {
  public:
   Found resolve(Path path) const override {
@@ -66,7 +66,7 @@ Result<> Sketch::load(const ControllerOptions& running,
   return loaded ? result_ : fail(loaded.error().diagnostics.summary());
 }
 
-// It never fails, because a failure would make the module evaluate the block for its guards.
+// This never fails, because a failure would make the module evaluate the block for its guards.
 Task<Outcome> Sketch::evaluate(std::string global_id, NodePointer node, BlockContext context) {
   context.budget = budget_;
   context.is_sketch = true;

@@ -13,15 +13,15 @@ namespace alloy::runtime {
 
 struct SketchedBlock {
   std::string global_id;
-  const BlockContext& context;  // Its block has no lifecycle and no template.
+  const BlockContext& context;  // The block comes without its lifecycle and template.
   Value enabled;
-  // It is a foreach or an imported component, so only running it shows which components it has.
+  // True for a foreach or an imported component, whose components are only known when it runs.
   bool has_hidden_components = false;
 };
 
 class Sketch {
  public:
-  // It gets the blocks that are on, each after those that it uses. Blocks that only define names or
+  // Called for each enabled block, after the blocks that it uses. Blocks that only define names or
   // pass arguments on are left out.
   using Visit = std::function<void(const SketchedBlock&)>;
 
@@ -38,7 +38,7 @@ class Sketch {
   Task<> evaluate_module(NodePointer node, BlockContext context,
                          const syntax::BlockStatement* text);
 
-  const std::shared_ptr<EvaluationBudget> budget_;  // It owns nothing.
+  const std::shared_ptr<EvaluationBudget> budget_;  // A non-owning pointer.
   const Visit visit_;
   Result<> result_;
   uint64_t open_text_bytes_ = 0;  // The size of the modules that are being loaded.

@@ -51,7 +51,7 @@ Value value_or_unknown(const syntax::Expression& expression, const BlockContext&
   const uint64_t bytes_before = budget.bytes();
   const auto value = evaluate(expression, {scope, "", budget});
   budget.release_down_to(bytes_before);
-  // The value is kept as a text, too.
+  // The value is charged to the budget, because it is also kept as a text.
   if (value && !scope.has_met_unknown && !value->is_function() &&
       budget.take_bytes(unshared_size(*value).bytes))
     return *value;

@@ -8,9 +8,9 @@
 
 namespace alloy::runtime {
 
-// It is a function, because no operator and no argument accepts one.
+// An unknown value is modelled as a function, because no operator or argument accepts one.
 struct Unknown final : Function {
-  std::string meaning;   // Equal meanings stand for equal values.
+  std::string meaning;   // Two unknown values are equal if this text is.
   std::string spelling;  // The expression without its strings.
   bool uses_environment = false;
 

@@ -8,11 +8,11 @@
 
 namespace alloy::runtime {
 
-// A meaning is for comparisons only, since it has the texts of secrets.
+// Strings::meaning is only for comparisons, since it includes the texts of secrets.
 enum class Strings : unsigned char { shown, masked, meaning };
 
 std::string text_of(const Value& value, Strings strings);
-// Neither layout nor comments make a difference.
+// Returns an expression's text, independent of its layout and comments.
 std::string spelling_of(const syntax::Expression& expression, const syntax::File& file,
                         Strings strings);
 

@@ -21,7 +21,7 @@ class DiagnosticsBudget {
       bytes_ += sizeof each + each.range.file.size() + each.message.size();
       for (const std::string& note : each.notes) bytes_ += note.size();
     }
-    // Those that weren't kept have taken the same time, so they count like the others.
+    // Diagnostics that were dropped took the same time, so they are charged at the average size.
     const uint64_t usual_bytes = counted_ > 0 ? bytes_ / counted_ : 0;
     return budget_.require_bytes((bytes_ + usual_bytes * (found_.count() - counted_)) * copies);
   }

@@ -269,8 +269,8 @@ void Validator::check_reference(const Model& module, size_t from, const Referenc
     if (target->module == &module) {
       graph.add_edge(static_cast<uint32_t>(from),
                      static_cast<uint32_t>(target->block - module.blocks.data()));
-      // It is only a note, because it works without a cluster. A declare may be used as a
-      // singleton.
+      // Using a singleton is only a note, because it works without a cluster. A declare may itself
+      // be used as a singleton.
       if (options_.finds_notes && module.kind == Model::Kind::root &&
           may_be_singleton(target->block->lifecycle) && !may_be_singleton(node.lifecycle))
         warning(node, reference.span(), describe_use_of_singleton(target->block->id));
@@ -342,7 +342,7 @@ Diagnostics validate(const ConfigSource& source, const ValidateOptions& options,
   budget.allow_for_input(source.size());
   const ThreadBudget charged(&budget);
   const HiddenMachine machine(options.hides_machine);
-  const KeptPatterns patterns;  // Blocks are checked one by one, and may all have the same ones.
+  const KeptPatterns patterns;  // Compile a pattern once, even if many blocks use it.
   const auto files = parse(source, options, budget);
   if (!files) return files.error();
   Diagnostics found = Validator(options, budget).run(*files);

@@ -123,7 +123,7 @@ class UnportableFinder {
     found_.add_error({file_, span.start, span.end}, fmt::format("Grafana Alloy has no {}", what));
   }
 
-  const std::span<const ComponentType* const> types_;  // The registry owns them.
+  const std::span<const ComponentType* const> types_;  // The registry owns the types.
   std::set<std::string, std::less<>> defined_;
   std::string file_;
   syntax::Diagnostics found_;

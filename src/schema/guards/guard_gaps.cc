@@ -43,7 +43,7 @@ std::shared_ptr<const Definition> definition_of(const syntax::Expression& whole,
   return definition != nullptr && definition->names == path.size() ? definition : nullptr;
 }
 
-// Returns the operands that the evaluation of a truth value looks at.
+// Returns the operands that decide the value of a boolean expression.
 std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& whole,
                                                       const Evaluation& evaluation) {
   const auto holds = [&](const syntax::Expression* part) {
@@ -74,13 +74,13 @@ using Paths = std::set<std::string, std::less<>>;
 
 // Collects the paths that a list has only because some of their parts have turned out empty.
 struct LeftOver {
-  Paths folders;  // The paths would name something in them.
+  Paths folders;  // The paths were meant to name something in these folders.
   Paths others;
-  bool is_complete = false;  // All gaps have been tried.
+  bool is_complete = false;  // Every empty part has been tried.
 
   void add(std::string filled) {
     size_t begin = filled.find(gap_filler);
-    // A format may have cut the filler short.
+    // A format string may have truncated `gap_filler`.
     if (begin == filled.npos) begin = filled.rfind(gap_filler.substr(0, 4));
     if (begin == filled.npos) return;
     if (const size_t slash = filled.find(fmt::format("/{}", gap_filler)); slash != filled.npos)
@@ -135,7 +135,7 @@ bool is_read_as_it_is(const syntax::Expression& whole, const Scope& scope) {
     return false;
   std::vector<std::string_view> path = {first->identifier.name};
   for (size_t i = 1; i < chain.size(); ++i) path.push_back(chain.name(i).name);
-  // A variable can have such a name too, and a custom component has one name less.
+  // A variable or custom component may be named "local" or "remote" too, but has fewer names.
   constexpr size_t names_of_component = 3;
   return scope.resolve(path).names >= names_of_component;
 }
@@ -191,7 +191,7 @@ const syntax::Expression* find_picked(const syntax::Expression& whole, std::stri
   return nullptr;
 }
 
-// Counts the empty quotations that somebody has written, in a literal or a file.
+// Counts the empty strings ("") that were written on purpose, in a literal or a file.
 size_t count_chosen_quotations(const syntax::Expression& whole, const Evaluation& evaluation) {
   const std::string text = text_of(whole, evaluation);
   if (!text.empty() && !has_hidden_part(whole, evaluation.scope) &&
@@ -226,7 +226,7 @@ bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evalu
   return count > 0 && count > count_chosen_quotations(text, evaluation);
 }
 
-// A search that can't be finished counts as a find.
+// If the search can't be finished, the answer is true.
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
   if (const auto definition = definition_of(whole, evaluation.scope)) {
     return is_stack_nearly_full() ||

@@ -15,16 +15,16 @@ bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluatio
 
 // Tells whether a computed text has a "" that may come from a part which has turned out empty.
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation);
-// The scope of a module whose text has such a part has this variable: its "" may be that part.
+// The scope of a module whose text has an empty part has this variable: a "" may be that part.
 inline constexpr std::string_view text_has_gap_name = "text has gap";
 
 // Tells whether a truth value depends on a call such as to_bool() that has got an empty text.
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation);
 
-// An element of the only guard that is a list.
+// An element of the list of paths that need credentials, or need none.
 struct GuardPath {
   std::string text;
-  bool lacks_part = false;  // It would be another path if no part had turned out empty.
+  bool lacks_part = false;  // A part of the path has turned out empty.
   bool operator==(const GuardPath&) const = default;
 };
 

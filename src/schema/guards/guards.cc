@@ -16,13 +16,13 @@ namespace alloy {
 namespace {
 
 struct WrittenGuard {
-  std::string name;  // "http.tls.client_ca_file"
+  std::string name;  // The guard's full name, such as "http.tls.client_ca_file".
   bool is_empty = false;
   const MemberType* type = nullptr;
   const void* value = nullptr;
 };
 
-// Gets the blocks around the field as "http.tls.", and its value, or null if it isn't written.
+// Gets the enclosing blocks ("http.tls."), the field, and its value or null if not written.
 using AttributeVisit =
     std::function<void(const std::string& blocks, const Field& field, const void* value)>;
 
@@ -134,7 +134,7 @@ void make_guards_empty(const Schema& schema, void* object) {
   }
 }
 
-// `outer` makes the struct around the block, which only happens if there is a guard.
+// `outer` creates the enclosing struct, and is only called if the block has a guard.
 void shut_block(const Schema& schema, const std::function<void*()>& outer,
                 const syntax::BlockStatement& block, const Scope& scope) {
   if (syntax::is_dynamic(block)) {
@@ -224,8 +224,8 @@ Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Bod
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
                   const Evaluation& evaluation) {
   const MemberType& type = *guard.field->type;
-  // The only guard that is a truth value says what the list of paths means. to_bool("") is false,
-  // but nobody has chosen that, so it counts as null.
+  // The only boolean guard says how to read the list of paths. to_bool("") is false, but nobody has
+  // chosen that, so it counts as null.
   if (type.element->kind == MemberKind::boolean) {
     if (lacks_last_argument(expression, evaluation)) set_zero(type, guard.member());
     return;
@@ -277,7 +277,7 @@ GuardsByPort guards_by_port(const Schema& schema, const void* object) {
 
 bool reuses_own_port(const Schema& schema, const void* before, const void* after) {
   const auto ports_of = [&](const void* object) {
-    std::set<std::pair<std::string, std::string>> ports;  // Each has the name of its argument.
+    std::set<std::pair<std::string, std::string>> ports;  // Each port with its argument's name.
     visit_attributes(schema, object, "",
                      [&](const std::string& blocks, const Field& field, const void* value) {
                        if (!field.is_listening_address || value == nullptr) return;

@@ -20,8 +20,8 @@ namespace alloy {
 
 enum class EmptyChoice : unsigned char {
   none,      // The value may be anything.
-  literal,   // It is "" or null in the text, here or where the module is used.
-  left_out,  // It is [], {}, or an optional argument that the module's user has left out.
+  literal,   // The text says "" or null, here or where the module is used.
+  left_out,  // The value is [], {}, or an optional argument that the module's user left out.
 };
 
 // `scope` is null where the module's user isn't known.
@@ -33,7 +33,7 @@ Evaluated<bool> is_empty_by_choice(const syntax::Expression& collection,
 
 // A module's scope has a variable of this name, which no expression can spell.
 inline constexpr std::string_view empty_choices_name = "empty choices";
-// Returns its value for the body of a `declare`, and the body of the block that uses it.
+// Returns the value of "empty choices", from the bodies of a `declare` and of its user's block.
 Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
                        const Scope& user);
 

@@ -35,7 +35,7 @@ const Field* find_guard(const Schema& schema, std::string_view name,
   return nullptr;
 }
 
-// A guard also counts if it stands too far outside, or in a block that doesn't exist there.
+// A guard also counts if it is misplaced: too far out, or in a block that doesn't exist there.
 std::vector<Guard> guards_in(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                              GuardsInText::Fields fields) {
   std::vector<Guard> guards;

@@ -20,8 +20,8 @@ class GuardsInText {
   struct Guard {
     std::string name;
     Switch state = Switch::on;
-    std::optional<Value> value;  // It is empty if the expression fails.
-    bool lets_in = false;        // It lets clients in, so that its removal keeps them out.
+    std::optional<Value> value;  // Empty if the expression fails.
+    bool lets_in = false;        // The field admits clients, so removing it keeps them out.
   };
 
   void note(const Schema& schema, syntax::Body applied, const Evaluation& evaluation,

@@ -24,7 +24,7 @@ class Placement;
 struct Offers;
 }  // namespace cluster
 
-// A part of time in which a piece of work is ours: `from` counts, `until` doesn't any more.
+// The period in which this node owns a piece of work. It includes `from`, but not `until`.
 struct ClusterTerm {
   WallTime from = WallTime::min();
   WallTime until = WallTime::max();
@@ -37,25 +37,25 @@ struct ClusterTerm {
 struct ClusterView {
   cluster::Ring ring;
   std::string self;
-  bool is_ready = true;  // Otherwise, this node would get no work.
+  bool is_ready = true;  // If false, this node gets no work.
 
-  // From a moment on the work is spread differently. In order.
+  // An announced redistribution of the work, valid from a given time. Steps are in time order.
   struct Step {
     WallTime from;
     cluster::Ring ring;
     std::shared_ptr<const cluster::Placement> placement = nullptr;
   };
   std::vector<Step> steps = {};
-  // Nodes that don't know of announcements: with them work changes hands at once.
+  // Nodes that don't support announced changes. Work moves to and from them at once.
   std::set<std::string, std::less<>> unannounced = {};
   // Set while the work is placed by load. It then decides about owners instead of the ring.
   std::shared_ptr<const cluster::Placement> placement = nullptr;
   std::string zone_label = {};  // The label that names the zone of a target; empty: none.
   bool has_had_peers = false;   // This process has seen another node take part.
-  bool is_cut_off = false;      // Other nodes may be going on without these (cluster/losses.h).
+  bool is_cut_off = false;      // The cluster may be split (cluster/losses.h).
   std::shared_ptr<const cluster::Offers> offers = nullptr;
-  // Only a view for one component has these (shared_work.h). The work of the nodes that lack the
-  // component goes to those that are known to have it, which are listed with their keys.
+  // Only set in a view for one component (shared_work.h). The work of nodes that lack the component
+  // goes to the nodes known to have it, which `heirs` lists with their keys.
   std::set<std::string, std::less<>> lacking = {};
   std::map<std::string, uint64_t, std::less<>> heirs = {};
 
@@ -73,8 +73,8 @@ struct ClusterView {
     return is_ready && is_self(owner(key, zone));
   }
 
-  // Tells whether this node is the one that does what only one of them may do. That doesn't wait
-  // for enough nodes, but until this one knows of any that takes part.
+  // Tells whether this node does the task that only one node may do. It doesn't wait for the
+  // minimum cluster size, only until some node is known to take part.
   bool leads(uint64_t key) const {
     const std::string* leader = able_owner(key, ring, ring.owner(key));
     return leader != nullptr ? *leader == self : is_ready;
@@ -83,8 +83,8 @@ struct ClusterView {
   // Tells whether this node runs a group of singletons that it has (cluster/offers.h).
   bool runs_singletons(const std::vector<uint64_t>& group) const;
 
-  // From when until when the key is ours; nothing while that is not in sight. For work at
-  // intervals, where the old owner and the new one can divide the moments exactly between them.
+  // Returns the period in which this node owns the key, or nothing if none is scheduled. It lets
+  // the old and the new owner of periodic work divide the runs exactly.
   std::optional<ClusterTerm> term(uint64_t key, std::string_view zone = {}) const;
 
  private:
@@ -115,7 +115,7 @@ class Cluster {
   };
 
   virtual ~Cluster() = default;
-  // From any thread.
+  // Returns the current view. Thread-safe.
   virtual std::shared_ptr<const ClusterView> view() const = 0;
   // `changed` is called after a change of the view and must only queue work. Changes that weren't
   // announced are reported at most once per second. In a cluster it is also called at once, since
@@ -123,7 +123,7 @@ class Cluster {
   [[nodiscard]] virtual Subscription subscribe(std::function<void()> changed) = 0;
   // Tells the other nodes that this one has the group, while the result lives. From any thread.
   [[nodiscard]] virtual Subscription offer_singletons(const std::vector<uint64_t>&) { return {}; }
-  // The same for a component that shares work. The newest description of a key counts.
+  // Like offer_singletons(), for a component that shares work. A key's newest description wins.
   [[nodiscard]] virtual Subscription offer_component(uint64_t /*key*/,
                                                      std::string_view /*description*/) {
     return {};

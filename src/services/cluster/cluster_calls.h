@@ -14,13 +14,13 @@ namespace alloy {
 class ClusterCalls {
  public:
   static constexpr size_t message_bytes_max = 16 << 20;
-  // Takes a message; from any thread, several at a time. After an error the sender keeps it.
+  // Handles a message; calls may be concurrent. After an error the sender keeps the message.
   using Take = std::function<Result<>(std::string_view message)>;
 
   virtual ~ClusterCalls() = default;
-  // Hands on what other nodes send to this id, for as long as the subscription lives.
+  // Passes other nodes' messages for this id to `take`, while the subscription lives.
   [[nodiscard]] virtual Cluster::Subscription serve(std::string id, Take take) = 0;
-  // Returns once the node has taken the message. Kind not_found: it has nobody of that id.
+  // Returns once the node has taken the message. Fails with not_found if it doesn't serve the id.
   virtual Task<Result<>> send(std::string node, std::string id, std::string message) = 0;
 };
 

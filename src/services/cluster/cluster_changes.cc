@@ -19,7 +19,7 @@ using cluster::NodeRole;
 constexpr Duration notify_interval = 1s;
 // More names than this are cut short in the log.
 constexpr size_t logged_names_max = 10;
-// Rings are dear to make, and changes come in groups that need the same few.
+// Hash rings are expensive to build, and a burst of changes needs the same few, so they are cached.
 constexpr size_t recent_rings_max = 4;
 
 }  // namespace
@@ -76,7 +76,7 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
   cluster::Losses::Names bystanders;
   for (const cluster::Peer& peer : peers)
     (peer.role == NodeRole::participant ? participants : bystanders).insert(peer.name);
-  // A node that says goodbye is still on its side of a split.
+  // A node that is leaving still counts for its side of a network split.
   if (has_begun_) participants.insert(options_.node_name);
   losses_.follow(std::move(participants), bystanders, clock_.steady());
   // The addresses that don't answer may belong to a cluster that this node has never seen.
@@ -85,7 +85,7 @@ std::shared_ptr<const ClusterView> ClusterService::make_view(
   if (offers_) add_offers(*view);
   for (size_t i = 1; i < timeline.size(); ++i)
     view->steps.push_back({timeline[i].from, ring_of(timeline[i].participants)});
-  // In a large cluster each takes a megabyte.
+  // The cached rings are released, because each takes a megabyte in a large cluster.
   if (view->steps.empty()) recent_rings_.assign(1, view->ring);
   if (load_) {
     load_->set_peers(peers, taking_part);
@@ -107,7 +107,7 @@ void ClusterService::add_offers(ClusterView& view) {
       {{"peer", claimant}});
 }
 
-// The next plan is one more step, and each step gets the plan that will be in force then.
+// Adds a step for the next load plan, and gives each step the plan that applies at its time.
 void ClusterService::add_placements(ClusterView& view, WallTime now) {
   const cluster::PlanSchedule schedule = load_->schedule();
   if (schedule.next && schedule.next_from > now) {

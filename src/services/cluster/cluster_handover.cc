@@ -15,7 +15,7 @@ using cluster::Rejection;
 
 // A node that waits longer for its first join starts alone.
 constexpr Duration first_join_max = 5s;
-// After that long the others know of the newcomer, and have got over the change.
+// After this time, the other nodes know of a new node and have adapted to the change.
 constexpr Duration settling_time = 1200ms;
 // A node has this long to confirm an announcement.
 constexpr Duration announcement_timeout = 600ms;
@@ -28,7 +28,7 @@ constexpr size_t announced_to_max = 250;
 // This is longer than it takes a newcomer to begin, and a crashed node to be removed.
 constexpr Duration succession_max = 4s;
 constexpr Duration succession_look_interval = 100ms;
-// Others may run their last moments a bit late.
+// Other nodes may start their last runs before a handover slightly late.
 constexpr Duration handed_over_margin = 50ms;
 
 }  // namespace

@@ -9,8 +9,8 @@
 
 namespace alloy {
 
-// The hash of its labels without those whose names start with "__meta_", which differ from node to
-// node and from one discovery to the next.
+// Hashes the target's labels except those that start with "__meta_", which differ from node to node
+// and from one discovery to the next.
 inline uint64_t cluster_key(const Target& target) {
   constexpr std::string_view volatile_prefix = "__meta_";
   size_t first = 0;

@@ -20,11 +20,11 @@ class ClusterLoad {
 
   virtual ~ClusterLoad() = default;
   [[nodiscard]] virtual Cluster::Subscription add_measure(Measure measure) = 0;
-  // From any thread. See cluster_load_state.h.
+  // Returns the state of load sharing (cluster_load_state.h). Thread-safe.
   virtual ClusterLoadState state() const = 0;
 };
 
-// The load of so many samples in each interval. It is never zero, which stands for "unknown".
+// Converts samples per interval into a load. It is never zero, which stands for "unknown".
 inline uint64_t load_of_samples(double samples, Duration interval) {
   return 1 + static_cast<uint64_t>(samples * (1.0min / std::max<Duration>(interval, 1ms)));
 }

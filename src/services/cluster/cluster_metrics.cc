@@ -20,7 +20,7 @@ class Adder {
     if (family.name.empty()) family = {name, std::move(help), type, {}};
     family.samples.push_back({std::move(name), std::move(labels), value});
   }
-  // With the cluster's name.
+  // Adds a metric that has the cluster's name as a label.
   void add_named(std::string name, std::string help, MetricType type, double value,
                  MetricLabels labels = {}) {
     labels.insert(labels.end(), cluster_.begin(), cluster_.end());
@@ -70,7 +70,7 @@ void add_transport(Adder& out, const cluster::TransportStats& stats) {
         stats.stream_tx_packets_failed.load());
 }
 
-// Not among the cluster_* names, which are Grafana Alloy's.
+// This metric isn't named cluster_*, since those names are Grafana Alloy's.
 void add_rejections(Adder& out, const cluster::Rejections& rejections) {
   for (size_t i = 0; i < cluster::rejection_count; ++i) {
     const auto reason = static_cast<cluster::Rejection>(i);

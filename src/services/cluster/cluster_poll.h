@@ -13,9 +13,9 @@ namespace alloy {
 
 class ClusterPoll {
  public:
-  // It is called from any thread, several at a time.
+  // Produces the reply. It may be called from several threads at once.
   using Reply = std::function<std::string()>;
-  // The key is the name of the node. The kind not_found says that it has nobody of that id.
+  // The replies by node name. The error not_found means that the node doesn't serve the id.
   using Replies = std::map<std::string, Result<std::string>>;
 
   // A longer reply is an error for the node that has asked.

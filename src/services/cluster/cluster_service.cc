@@ -17,7 +17,7 @@ uint64_t random_seed() {
   return uint64_t{device()} << 32 | device();
 }
 
-// "host" or "host:port" to an address; names are looked up once.
+// Converts "host" or "host:port" to an address. Names are looked up once.
 Task<Result<Address>> resolve_advertise_address(AnyExecutor blocking, std::string text,
                                                 uint16_t listen_port) {
   CO_TRY(const auto found, co_await cluster::resolve_join_addresses(
@@ -44,7 +44,7 @@ ClusterService::ClusterService(ClusterServiceOptions options, Executor& executor
       random_(random_seed()),
       load_strand_(executor.strand()) {
   snapshot_.is_large_enough = minimum_size_.is_ready();
-  // Without a cluster everything is ours; with one nothing, until we take part.
+  // Without clustering this node owns all work. With it, it owns none until it takes part.
   snapshot_.view = std::make_shared<const ClusterView>(
       ClusterView{.ring = {}, .self = options_.node_name, .is_ready = !options_.is_enabled});
   if (!options_.is_enabled) return;
@@ -91,7 +91,7 @@ Cluster::Subscription ClusterService::offer_component(uint64_t key, std::string_
   return offers_ ? offers_->offer(key, description) : Subscription();
 }
 
-// Grafana Alloy doesn't know this notice.
+// Tells this program from Grafana Alloy by sending a notice that only this program knows.
 Task<Result<bool>> ClusterService::is_own_release(Address address) {
   const cluster::ConfigurationNotice notice{options_.node_name, comparison_.own()};
   co_return co_await transport_.say(address, cluster::OwnKind::configuration,
@@ -132,7 +132,7 @@ void ClusterService::wake() { tick_.notify(); }
 
 void ClusterService::become_participant() { participate_.notify(); }
 
-// On the strand: from here on the node lives.
+// Starts the gossip node. Runs on the strand.
 Task<> ClusterService::open() {
   node_->start();
   transport_.set_inbound({

@@ -30,12 +30,12 @@ class LoadSharing;
 class OfferExchange;
 
 struct ClusterServiceOptions {
-  bool is_enabled = false;  // Otherwise, this is a cluster of one node that no other node can join.
+  bool is_enabled = false;  // If false, the node is a cluster of one that nobody can join.
   std::string node_name;
-  std::string cluster_name;  // Only nodes with the same one talk to each other.
+  std::string cluster_name;  // Only nodes with the same cluster name talk to each other.
   std::vector<std::string> join_addresses;
-  Duration rejoin_interval = 1min;  // Zero: never.
-  size_t join_peers_max = 5;        // Zero: all.
+  Duration rejoin_interval = 1min;  // Zero disables rejoining.
+  size_t join_peers_max = 5;        // Zero means that all peers are contacted.
   size_t minimum_size = 0;
   Duration minimum_size_timeout{};
   // --cluster.advertise-address (host or host:port) or, if empty, found on these interfaces.
@@ -43,7 +43,7 @@ struct ClusterServiceOptions {
   std::vector<std::string> advertise_interfaces;
   // Finds nodes in place of the join addresses: "ip" or "ip:port" each.
   std::function<Task<Result<std::vector<std::string>>>(StopToken)> discover = {};
-  std::shared_ptr<const net::TlsPeerContext> tls;  // Between the nodes; null: none.
+  std::shared_ptr<const net::TlsPeerContext> tls;  // TLS between nodes; null disables it.
   // Set if targets are to be placed by load instead of by the ring.
   std::optional<cluster::NodeProfile> load_profile = {};
   std::string zone_label = {};
@@ -58,13 +58,13 @@ class ClusterService final : public Cluster {
   Task<Result<>> prepare(uint16_t listen_port);
   // Joins the others and keeps up with them until asked to stop; then says goodbye.
   Task<> run(StopToken stop);
-  // The configuration is in force: from now on we take our share. From any thread.
+  // Lets this node take its share of work, once the configuration is loaded. Thread-safe.
   void become_participant();
   // Sets the hash of the current configuration, which is compared with that of other nodes.
   // Thread-safe.
   void set_configuration(std::string hash);
 
-  // Components talk to those on other nodes through this. It outlasts run(), as long as they do.
+  // Carries calls between components on different nodes. It still works after run() has ended.
   HttpClusterCalls& calls() { return calls_; }
 
   // Answers a request below cluster::transport_path.
@@ -77,9 +77,9 @@ class ClusterService final : public Cluster {
   ClusterLoad* load() const override;
   // Returns the nodes that take part or are about to leave, sorted by name. Thread-safe.
   std::vector<cluster::Peer> peers() const;
-  // The same with the viewers.
+  // Like peers(), but includes nodes in the viewer role.
   std::vector<cluster::Peer> all_peers() const;
-  // The names of those that have lately said that they run another configuration. From any thread.
+  // Returns the nodes that have lately reported a different configuration. Thread-safe.
   std::set<std::string, std::less<>> nodes_with_other_configuration() const;
   // Adds the cluster's metrics, as far as clustering is enabled.
   void register_metrics(MetricRegistry& registry);
@@ -146,15 +146,15 @@ class ClusterService final : public Cluster {
   std::shared_ptr<cluster::Rejections> rejections_ = std::make_shared<cluster::Rejections>();
   cluster::HttpTransport transport_;
   HttpClusterCalls calls_;
-  std::unique_ptr<cluster::Node> node_;  // From prepare() on; used on the strand.
+  std::unique_ptr<cluster::Node> node_;  // Created by prepare(); only used on the strand.
   cluster::MinimumSize minimum_size_;
   std::mt19937_64 random_;
   uint16_t listen_port_ = 0;
   Event tick_;
   Event peers_changed_;
-  cluster::ConfigurationComparison comparison_;  // On the strand.
+  cluster::ConfigurationComparison comparison_;  // Only used on the strand.
   Event participate_;
-  Event joined_;  // Or tried to.
+  Event joined_;  // Signals that a join was attempted, even if it failed.
   // Announced changes, and the nodes that didn't support the last one. Only used on the strand.
   cluster::Announcements announcements_;
   std::set<std::string, std::less<>> unaware_;
@@ -162,12 +162,12 @@ class ClusterService final : public Cluster {
   std::optional<WallTime> next_step_;  // When the work is redistributed.
   SteadyTime tick_due_ = SteadyTime::max();
   SteadyTime resumed_ = SteadyTime::min();  // When the process went on after its last pause.
-  bool is_urgent_ = false;                  // Listeners must know before the next step.
-  bool has_work_moved_ = false;  // Listeners are to know when they were not called lately.
-  bool has_begun_ = false;       // We take part, or have: before that nothing is ours.
+  bool is_urgent_ = false;                  // Listeners must be notified before the next step.
+  bool has_work_moved_ = false;             // Listeners get notified once the rate limit allows it.
+  bool has_begun_ = false;                  // This node has taken part. Until then it owns no work.
   bool are_peers_logged_ = true;
   bool has_had_peers_ = false;
-  bool has_reached_all_ = false;  // In some attempt to join, no address has failed.
+  bool has_reached_all_ = false;  // Some attempt to join has reached every address.
   cluster::Losses losses_;
   std::unique_ptr<OfferExchange> offers_;  // Null without clustering.
   std::string singleton_claimant_;
@@ -177,12 +177,12 @@ class ClusterService final : public Cluster {
   AnyExecutor load_strand_;
   std::unique_ptr<LoadSharing> load_;  // Null: this node uses the ring.
   std::atomic<bool> is_updating_ = false;
-  Histogram* update_duration_ = nullptr;  // With metrics only.
+  Histogram* update_duration_ = nullptr;  // Null unless metrics are registered.
 
   mutable Mutex mutex_;
   Snapshot snapshot_ GUARDED_BY(mutex_);
   cluster::OtherConfigurations other_configurations_ GUARDED_BY(mutex_);
-  Mutex listeners_mutex_;  // It is also held while they are called.
+  Mutex listeners_mutex_;  // Also held while the listeners are called.
   std::list<Listener> listeners_ GUARDED_BY(listeners_mutex_);
 };
 

@@ -1,4 +1,4 @@
-// From when until when a key is ours, as far as a view of the cluster knows.
+// Computes which node owns a key, and for which period, from a view of the cluster.
 #include <algorithm>
 
 #include "cluster/offers.h"
@@ -11,8 +11,8 @@ const std::string* ClusterView::owner(uint64_t key, std::string_view zone) const
   return able_owner(key, ring, placement ? placement->owner(key, zone) : ring.owner(key));
 }
 
-// A ring without the lacking nodes would give some of their keys to Grafana Alloy or an older
-// release, which know nothing of that. So each heir draws a lot for the key.
+// Nodes that lack the component can't just be left out of the ring: Grafana Alloy or an older
+// release would get some of their keys without knowing. So a hash picks a node that has it.
 const std::string* ClusterView::able_owner(uint64_t key, const cluster::Ring& among,
                                            const std::string* usual) const {
   if (usual == nullptr || !lacking.contains(*usual)) return usual;
@@ -49,7 +49,7 @@ std::optional<ClusterTerm> ClusterView::term(uint64_t key, std::string_view zone
     const std::string* other = is_own ? next : last;
     const bool is_announced = other == nullptr || !unannounced.contains(*other);
     if (is_own) {
-      // Handed over to a stranger, who has begun already.
+      // The new owner doesn't support announcements, so it has taken over already.
       if (!is_announced) return std::nullopt;
       term.until = step.from;
       return term;

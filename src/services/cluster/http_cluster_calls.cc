@@ -18,7 +18,7 @@ constexpr std::string_view unnamed_header = "alloy-cluster-unnamed";
 constexpr Duration call_connect_timeout = 2s;
 constexpr Duration call_answer_timeout = 10s;
 constexpr Duration reply_timeout = 2s;
-// Between two pieces of what others send.
+// The longest pause while reading another node's request.
 constexpr Duration call_read_timeout = 5s;
 // Other nodes may have so many calls and bytes under way at a time.
 constexpr size_t inbound_calls_max = 64;

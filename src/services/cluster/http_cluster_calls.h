@@ -21,9 +21,9 @@ class HttpClusterCalls final : public ClusterCalls, public ClusterPoll {
  public:
   struct Options {
     std::string cluster_name;
-    std::shared_ptr<const net::TlsPeerContext> tls;         // Null: none.
-    std::function<std::vector<cluster::Peer>()> peers;      // From any thread.
-    std::function<std::vector<cluster::Peer>()> all_peers;  // The same, with viewers.
+    std::shared_ptr<const net::TlsPeerContext> tls;         // Null disables TLS.
+    std::function<std::vector<cluster::Peer>()> peers;      // Must be thread-safe.
+    std::function<std::vector<cluster::Peer>()> all_peers;  // Like `peers`, plus viewer nodes.
   };
   HttpClusterCalls(AnyExecutor strand, Options options);
 
@@ -31,9 +31,9 @@ class HttpClusterCalls final : public ClusterCalls, public ClusterPoll {
   Task<Result<>> send(std::string node, std::string id, std::string message) override;
   Cluster::Subscription reply(std::string id, Reply reply) override;
   Task<Replies> ask_all(std::string id) override;
-  // Sends to a node in any role. False: it has nobody of that id, or doesn't know such calls.
+  // Sends to a node in any role. Returns false if it doesn't serve the id or such calls at all.
   Task<Result<bool>> offer(cluster::Address to, std::string id, std::string message);
-  // Breaks off what is on its way. When nobody sends any more.
+  // Aborts the calls in progress. Call it once nothing sends any more.
   Task<> close();
 
   static bool is_for(std::string_view path);
@@ -67,7 +67,7 @@ class HttpClusterCalls final : public ClusterCalls, public ClusterPoll {
   const std::shared_ptr<Takers> takers_ = std::make_shared<Takers>();
   cluster::InboundBudget budget_;
   Gate gate_;
-  std::map<cluster::Address, std::shared_ptr<net::Http2Peer>> connections_;  // On the strand.
+  std::map<cluster::Address, std::shared_ptr<net::Http2Peer>> connections_;  // Used on the strand.
 };
 
 }  // namespace alloy

@@ -162,7 +162,7 @@ void LoadSharing::report(TaskGroup& sending) {
 }
 
 Task<> LoadSharing::send_report(std::string to, std::string body) {
-  // If it gets lost, the next one follows, or the coordinator asks.
+  // A lost report isn't retried: the next one follows, or the coordinator asks for it.
   co_await deliver(std::move(to), std::move(body));
 }
 

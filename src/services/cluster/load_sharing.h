@@ -26,11 +26,11 @@ class LoadSharing final : public ClusterLoad {
     const Cluster& cluster;
     ClusterCalls& inbound;
     HttpClusterCalls::Options outbound;
-    AnyExecutor strand;  // The one for run().
+    AnyExecutor strand;  // The strand that run() runs on.
     Clock& clock;
     Logger logger;
     std::shared_ptr<cluster::Rejections> rejections;
-    std::function<void()> schedule_changed;  // It must only queue work.
+    std::function<void()> schedule_changed;  // This callback must only queue work.
   };
   explicit LoadSharing(Options options);
 
@@ -59,13 +59,13 @@ class LoadSharing final : public ClusterLoad {
   void note(ClusterLoadState::Change change) REQUIRES(mutex_);
 
   const Options options_;
-  // These have their own connections, so that stopping can break off what is under way.
+  // Outgoing calls have their own connections, so that stopping can abort them.
   HttpClusterCalls outbound_;
   Event wake_;
   Event planned_;
-  cluster::PlanSchedule announced_;  // What `schedule_changed` was last called for. On the strand.
+  cluster::PlanSchedule announced_;  // Last reported to `schedule_changed`; used on the strand.
 
-  Mutex measures_mutex_;  // It is also held while they are called.
+  Mutex measures_mutex_;  // Also held while the measure callbacks run.
   std::list<Measure> measures_ GUARDED_BY(measures_mutex_);
 
   mutable Mutex mutex_;
@@ -80,7 +80,7 @@ class LoadSharing final : public ClusterLoad {
   // Since when reports have been waiting for first measurements.
   std::optional<SteadyTime> unsettled_since_ GUARDED_BY(mutex_);
 
-  Cluster::Subscription serving_;  // Last: goes before what it calls.
+  Cluster::Subscription serving_;  // Declared last, to be destroyed before what it calls.
 };
 
 }  // namespace alloy

@@ -6,8 +6,8 @@
 
 namespace alloy {
 
-// It has each member that takes part. The text is empty for one that lacks the component, and
-// missing for this node and those that announce nothing. The view owns the texts.
+// Maps each participating node to its description. That is empty if the node lacks the component,
+// and unset for this node and for nodes that announce nothing. The view owns the texts.
 using MemberDescriptions = std::map<std::string, std::optional<std::string_view>>;
 
 inline MemberDescriptions descriptions_of(std::string_view component, const ClusterView& view) {

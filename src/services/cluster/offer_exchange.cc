@@ -5,12 +5,12 @@
 namespace alloy {
 namespace {
 
-// No component has such an id.
+// This call id can't collide with the id of a component.
 constexpr const char* offer_notice_call = "offers/all";
 // Releases that don't announce their components take the same notice under this id.
 constexpr const char* singleton_notice_call = "singletons/groups";
-// An older release answers the first call if it knows of the second, and the second if it has
-// singletons.
+// These calls probe older releases. One that answers the first supports the second, which it only
+// answers if it has singletons.
 constexpr const char* knows_singletons_call = "singletons/known";
 constexpr const char* has_singletons_call = "singletons";
 constexpr Duration singleton_round_interval = 500ms;
@@ -185,7 +185,7 @@ void OfferExchange::note_answer(const std::string& name, const Result<Answer>& a
   } else if (const std::optional<Claim> claim = answer->claim) {
     contact.offer = {.claim = *claim};
   } else if (answer->is_older && contact.offer) {
-    contact.offer->components = nullptr;  // It has been restarted with an older release.
+    contact.offer->components = nullptr;  // The peer was restarted with an older release.
   }
 }
 

@@ -31,21 +31,21 @@ class OfferExchange {
   // Thread-safe.
   Cluster::Subscription offer(cluster::SingletonGroup group);
   Cluster::Subscription offer(uint64_t component, std::string_view description);
-  // These are used on the strand.
+  // run() and offers() must be called on the strand.
   Task<> run(StopToken stop);
   const std::shared_ptr<const cluster::Offers>& offers() const { return offers_; }
 
  private:
   using Claim = cluster::Offers::Claim;
   struct Answer {
-    bool is_older = true;             // It doesn't announce its components.
-    std::optional<Claim> claim = {};  // It doesn't announce its singletons either.
+    bool is_older = true;             // The peer doesn't announce its components.
+    std::optional<Claim> claim = {};  // Set if the peer announces no singletons either.
   };
   struct Contact {
     cluster::Peer peer;
     std::optional<cluster::Offers::Offer> offer;
     uint64_t process = 0;
-    std::optional<SteadyTime> due;  // When it is told next.
+    std::optional<SteadyTime> due;  // When the peer gets its next notice.
     bool is_busy = false;
   };
 
@@ -65,12 +65,12 @@ class OfferExchange {
   std::shared_ptr<const cluster::Offers> offers_ = std::make_shared<cluster::Offers>();
 
   Mutex mutex_;
-  std::map<cluster::SingletonGroup, size_t> own_ GUARDED_BY(mutex_);  // It counts the offers.
+  std::map<cluster::SingletonGroup, size_t> own_ GUARDED_BY(mutex_);  // Offers per group.
   std::multimap<uint64_t, std::string> components_ GUARDED_BY(mutex_);
   bool has_own_changed_ GUARDED_BY(mutex_) = false;
   Cluster::Subscription answering_older_ GUARDED_BY(mutex_);
   std::map<std::string, Contact> contacts_ GUARDED_BY(mutex_);
-  // They are served from the start, or another node would take this one for an older release.
+  // These calls are served from the start, or peers would take this node for an older release.
   const Cluster::Subscription taking_;
   const Cluster::Subscription taking_older_;
   const Cluster::Subscription knowing_;

@@ -21,7 +21,7 @@ uint64_t hash_of_pair(uint64_t first, uint64_t second) {
 
 class WayGraph {
  public:
-  // The component `passed` isn't a part of any way: those through it lead past it.
+  // The component `passed` is left out: data paths through it connect its neighbours directly.
   WayGraph(Directories directories, std::string_view passed) {
     for (const ComponentDirectory* directory : directories)
       for (ComponentInfo& info : components_within(*directory, ""))
@@ -82,7 +82,7 @@ class WayGraph {
     to.previous.push_back(&from);
   }
 
-  // Nodes find targets at different moments, so the components that find them stand for them.
+  // Nodes discover targets at different times, so the discovery component is compared instead.
   void connect(Stop& stop) {
     bool has_discovery = false;
     for (const std::string& local : stop.info.references_to) {

@@ -10,7 +10,7 @@
 namespace alloy {
 namespace {
 
-// No component has such an id.
+// This call id can't collide with the id of a component.
 constexpr const char* copy_parts_call = "copies/parts";
 constexpr const char* copy_question_call = "copies/question";
 constexpr std::string_view copies_file_kind = "copies 1";
@@ -24,7 +24,7 @@ constexpr size_t copy_name_bytes_max = 4096;
 // Saving waits a second per this many bytes, up to a minute.
 constexpr size_t saved_copy_bytes_per_second = 200'000;
 
-// A message and the file are rows of these.
+// Messages between nodes and the saved file are both sequences of these records.
 struct CopiedPart {
   std::string_view id;
   std::string_view writer;
@@ -145,7 +145,7 @@ Task<> StateCopies::run(std::string path, Executor* executor, Logger logger, Sto
   co_await calling.join();
 }
 
-// A cluster without any copy, or a component that wants one, makes no calls.
+// No calls are made until there is a copy, or a component that wants one.
 void StateCopies::begin_calls(TaskGroup& calling, const StopToken& stop) {
   std::vector<std::string> members;
   for (const cluster::Peer& peer : peers_())
@@ -172,7 +172,7 @@ void StateCopies::begin_calls(TaskGroup& calling, const StopToken& stop) {
   }
 }
 
-// A node that doesn't know the question has no copies. After the last try, the next round goes on.
+// Asks a node for its copies. One that doesn't know the call has none. Later rounds retry failures.
 Task<> StateCopies::ask(std::string node, StopToken stop) {
   std::string question;
   protobuf::append_varint(question, process_);
@@ -187,7 +187,7 @@ Task<> StateCopies::ask(std::string node, StopToken stop) {
   contacts_[node].is_asking = false;
 }
 
-// It is refused until the node that asks has all copies.
+// Handles a request for copies, which fails until the asking node has received them all.
 Result<> StateCopies::take_question(std::string_view message) {
   ProtobufReader in(message);
   const uint64_t process = in.varint();
@@ -198,7 +198,7 @@ Result<> StateCopies::take_question(std::string_view message) {
       (contacts_.size() >= copies_max && !contacts_.contains(node)))
     return fail("the question can't be taken", ErrorKind::invalid);
   Contact& contact = contacts_[node];
-  // It may not be a member here yet.
+  // The asking node may not be in this node's member list yet.
   contact.kept_until = clock_.steady() + wait_max;
   if (std::exchange(contact.process, process) != process) {
     contact.has.clear();
@@ -247,7 +247,7 @@ Task<> StateCopies::send(std::string node) {
     const MutexLock lock(mutex_);
     Contact& contact = contacts_[node];
     contact.has.clear();
-    contact.process = 0;  // Its next question begins anew.
+    contact.process = 0;  // The peer's next request for copies starts from scratch.
     contact.wants_all = contact.is_sending = false;
     const bool is_older = sent.has_value();
     contact.next_sending = clock_.steady() + (is_older ? 1min : copies_round_interval);

@@ -44,24 +44,24 @@ class StateCopies {
   // Returns a number that changes whenever another node adds to these texts.
   uint64_t news_of(const std::string& id) const;
 
-  // These take the messages of other nodes.
+  // take_question() and take_parts() handle the messages of other nodes.
   Result<> take_question(std::string_view message);
   Result<> take_parts(std::string_view message);
 
  private:
-  using Key = std::pair<std::string, std::string>;  // It has the id, and the node that writes.
+  using Key = std::pair<std::string, std::string>;  // The component id and the writing node.
   struct Copy {
-    uint64_t version = 0;  // It rises whenever the text is replaced.
+    uint64_t version = 0;  // Increases whenever the text is replaced.
     uint64_t expires_ms = 0;
     uint64_t news = 0;
     bool is_own = false;
     std::string text;
   };
   struct Contact {
-    // These are the version and the size that it has of each copy.
+    // The version and the size of each copy that the peer has.
     std::map<Key, std::pair<uint64_t, size_t>> has;
-    uint64_t process = 0;    // The last one that has asked.
-    bool wants_all = false;  // Otherwise it only gets the texts that this node writes.
+    uint64_t process = 0;    // The id of the peer's process that last asked for copies.
+    bool wants_all = false;  // If false, the peer only gets the texts that this node writes.
     bool has_answered = false;
     bool is_sending = false;
     bool is_asking = false;

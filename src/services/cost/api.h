@@ -12,7 +12,7 @@ namespace alloy::cost {
 void add_routes(HttpRouter& router, const std::string& api, Meter& meter, ClusterRows& cluster,
                 const pages::ClientEvaluations& evaluations);
 
-// Answers any of them for this node. It takes a moment for a million series.
+// Answers any cost request for this node alone. It takes a moment for a million series.
 Result<net::ServerResponse> answer(Meter& meter, pages::ClientEvaluations::Text request);
 
 }  // namespace alloy::cost

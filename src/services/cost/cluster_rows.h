@@ -18,18 +18,18 @@ class HttpService;
 
 namespace alloy::cost {
 
-// The key is a node's name. A text that isn't its list as JSON makes it count as missing.
+// Maps each node's name to its list as JSON. A node with any other text counts as missing.
 using NodeLists = std::map<std::string, std::string>;
-// The counts are complete for at most `counted_max`.
+// Adds up the nodes' lists. The counts are complete for a period of at most `counted_max`.
 net::ServerResponse add_up(const NodeLists& lists, std::string_view query, Duration counted_max);
 
 class ClusterRows {
  public:
-  // All three outlive it.
+  // All three arguments must outlive this object.
   ClusterRows(Cluster& cluster, ClusterCalls& calls, Meter& meter)
       : cluster_(cluster), calls_(calls), meter_(meter) {}
 
-  // Takes the handler for this node's list, before run(). Returns one that also knows the cluster.
+  // Wraps the handler for this node's list so that it can add up the cluster. Call before run().
   net::Handler around(net::Handler own);
   // Answers the other nodes while the server, which outlives the task, trusts them.
   Task<> run(const HttpService* http, StopToken stop);
@@ -38,7 +38,7 @@ class ClusterRows {
   struct Message {
     bool is_answer = false;
     uint64_t round = 0;
-    std::string node;  // The sender.
+    std::string node;  // The name of the sending node.
     std::string text;
   };
   struct Round {
@@ -57,12 +57,12 @@ class ClusterRows {
   Cluster& cluster_;
   ClusterCalls& calls_;
   Meter& meter_;
-  std::set<std::string> members_;                                   // Only run() uses it.
-  std::atomic<SteadyTime> departed_ = real_clock().steady() - 24h;  // A node left then.
+  std::set<std::string> members_;                                   // Only used by run().
+  std::atomic<SteadyTime> departed_ = real_clock().steady() - 24h;  // When a node last left.
   net::Handler own_;
   Event asked_;
   StopSource stop_;
-  Mutex mutex_;  // It also guards the members of each round.
+  Mutex mutex_;  // Also guards the fields of each Round.
   std::deque<Message> questions_ GUARDED_BY(mutex_);
   std::map<uint64_t, std::weak_ptr<Round>> rounds_ GUARDED_BY(mutex_);
 };

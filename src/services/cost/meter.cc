@@ -18,7 +18,7 @@ constexpr size_t series_table_bytes_max = 192 << 20;
 constexpr size_t other_table_bytes_max = 16 << 20;
 constexpr double counting_seconds = 30 * 60;
 constexpr double active_seconds = std::chrono::duration<double>(active_series_window).count();
-// Before this, a series that is new to the meter may only be slow.
+// During the warm-up, a series seen for the first time may just have a long interval.
 constexpr double warm_up_seconds = 2 * 60;
 constexpr double period_seconds = 10 * 60;
 constexpr double sweep_seconds = 60;
@@ -97,7 +97,7 @@ void Meter::clear() {
 
 void Meter::begin_period_if_due() {
   const double now = seconds();
-  // The sums cover two periods.
+  // The sums cover two periods, so resetting them takes two new periods.
   int due = are_sums_outdated_.exchange(false) ? 2 : now - period_begin_ >= period_seconds ? 1 : 0;
   for (; due > 0; --due) {
     sums_begin_ = std::exchange(period_begin_, now);
@@ -118,7 +118,7 @@ void Meter::tidy() {
     table.forget(static_cast<uint32_t>(std::max(now - period_seconds - active_seconds, 0.0)));
 }
 
-// The text has five times, then each table behind its size, and then the logins.
+// The saved format is five timestamps, then each table preceded by its size, then the logins.
 std::string Meter::save() {
   const MutexLock lock(turn_);
   std::string out;

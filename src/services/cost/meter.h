@@ -19,10 +19,10 @@ namespace alloy::cost {
 class Meter {
  public:
   using Mask = std::function<std::string(std::string)>;
-  // The clock outlives it. A memory limit of 0 means none.
+  // The clock must outlive the meter. A memory limit of 0 means no limit.
   Meter(Clock& clock, uint64_t memory_limit, Mask mask = nullptr);
 
-  // Puts references back in place of their values. Whatever is counted can be searched.
+  // Replaces expanded values by their references, since all counted text can be searched.
   std::string masked(const std::string& text) const { return mask_ ? mask_(text) : text; }
 
   // Remedies must spare the labels that these components need. They are set before any request.
@@ -31,20 +31,20 @@ class Meter {
   const Components& components() const { return components_; }
 
   bool is_counting() const { return is_counting_; }
-  // Returns the time since the counting began.
+  // Returns the seconds since the counting began.
   double seconds() const;
   Table& items(Signal signal) { return tables_[2 * static_cast<size_t>(signal)]; }
   Table& attributes(Signal signal) { return tables_[2 * static_cast<size_t>(signal) + 1]; }
 
   // Describes a sender whose account has no name, so that only its credentials tell it from others.
   struct Login {
-    const void* sender = nullptr;  // Null if it was restored.
+    const void* sender = nullptr;  // Null if the login was restored from disk.
     std::string component;
     std::string destination;
-    std::string credentials;  // A digest.
+    std::string credentials;  // A digest of the credentials.
     std::string account = {};
   };
-  // Returns the credentials that the sender had first, since a new token is no new bill.
+  // Returns the sender's first credentials, since a new token still bills the same account.
   std::string account_of(Login login);
 
   // Lets `read` visit the tables, and counts for the next half hour.
@@ -63,13 +63,13 @@ class Meter {
   size_t journal_bytes_left() const;
   void add_to_journal(std::string_view notes, Signal signal, uint32_t now) noexcept;
 
-  // Leaves what is sent until the next look() or tidy() out of the items and bytes.
+  // Resets the sums of items and bytes at the next look() or tidy().
   void begin_sums_anew() { are_sums_outdated_ = true; }
-  // Forgets what has ended, or everything if nobody has looked.
+  // Forgets ended series, or everything if nobody has looked at the counts lately.
   void tidy();
-  // Returns an empty text unless it counts.
+  // Returns the encoded counts, or an empty text if the meter isn't counting.
   std::string save();
-  // The time since save() passes for the series as it does on the bill. False: nothing is restored.
+  // Series age by the time since save(), as on the bill. Returns false if nothing was restored.
   bool restore(std::string_view saved);
 
  private:
@@ -77,7 +77,7 @@ class Meter {
   void clear() REQUIRES(turn_);
   void begin_period_if_due() REQUIRES(turn_);
   void replay(std::string_view journal);
-  // Returns the number of bytes.
+  // Returns the number of bytes saved.
   Result<size_t> save_in(const std::string& path);
 
   Clock& clock_;
@@ -88,11 +88,11 @@ class Meter {
   std::atomic<bool> counts_always_ = false;
   std::atomic<bool> are_sums_outdated_ = false;
   std::atomic<SteadyTime> began_;
-  std::string journal_path_;  // It is set before anything is sent, or stays empty.
+  std::string journal_path_;  // Set before any data is sent, or else never.
   std::atomic<size_t> journal_bytes_ = 0;
   Mutex logins_mutex_;
   std::deque<Login> logins_ GUARDED_BY(logins_mutex_);
-  Mutex turn_;  // Senders never wait for it.
+  Mutex turn_;  // Senders never wait for this mutex.
   double looked_ GUARDED_BY(turn_) = 0;
   double swept_ GUARDED_BY(turn_) = 0;
   double period_begin_ GUARDED_BY(turn_) = 0;

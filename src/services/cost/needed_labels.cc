@@ -72,7 +72,7 @@ void NeededLabels::keep_those_behind(std::string_view id) {
 }
 
 void NeededLabels::add_argument(std::string_view name, const Value& value, Reader& reader) {
-  // These name labels that are copied from targets or removed, or they name no labels.
+  // These arguments name no labels, or only labels that are copied from targets or removed.
   constexpr std::array<std::string_view, 5> unread = {"targets", "without", "url", "headers",
                                                       "basic_auth"};
   if (contains(unread, name)) return;
@@ -100,10 +100,10 @@ void NeededLabels::add_argument(std::string_view name, const Value& value, Reade
   });
   for (const auto& [key, member] : block.members()) {
     if (may_be_map) reader.texts += key + '\n';
-    // In a relabelling rule, these are about values, or about labels that are removed.
+    // A relabelling rule's regex and replacement concern values, or labels that are removed.
     const bool is_about_values =
         block.find("source_labels") != nullptr && (key == "regex" || key == "replacement");
-    // Every endpoint and budget has this default, which means nothing until a replica is named.
+    // The default `cluster_label` of endpoints and budgets is unused without a `replica_label`.
     if (key == "cluster_label" && text_argument(block, key) == "cluster" &&
         text_argument(block, "replica_label").empty())
       continue;

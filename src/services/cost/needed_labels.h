@@ -20,8 +20,8 @@ class NeededLabels {
  public:
   NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal);
 
-  // Forgets the components that get no data from this one, and the labels that are only added. It
-  // comes before any question.
+  // Forgets the components that get no data from component `id`, and labels that are only added.
+  // Call it before any lookup.
   void keep_those_behind(std::string_view id);
 
   // Returns the id of a component that may read the label or attribute, or an empty text.
@@ -34,9 +34,9 @@ class NeededLabels {
   struct Reader {
     std::string id;
     std::string texts = {};
-    std::vector<RegularExpression> patterns = {};  // It reads the labels whose names match.
+    std::vector<RegularExpression> patterns = {};  // The component reads labels that match these.
     std::set<std::string, std::less<>> added =
-        {};  // It would add these again if they were removed.
+        {};  // The component adds these labels if they are missing.
     std::vector<CapsulePointer> inputs = {};
     std::vector<CapsulePointer> outputs = {};
     bool is_reached = false;

@@ -62,7 +62,7 @@ Overlap overlap_of(const Matchers& ours, const Matchers& theirs) {
   return overlap;
 }
 
-// Returns the labels by which a use leaves the series out, if it would read them without those.
+// Returns the labels that alone keep a query's selector from matching the series.
 std::vector<std::string> labels_that_exclude(const Matchers& series, const Use& use) {
   std::vector<std::string> labels;
   for (const Matcher& own : series) {
@@ -76,8 +76,8 @@ std::vector<std::string> labels_that_exclude(const Matchers& series, const Use& 
   return labels;
 }
 
-// Tells whether each sum of a use has only series that the matcher accepts, or only others. The
-// buckets of a histogram are read together, also if they are summed apart.
+// Tells whether the matcher accepts either all or none of the series in each sum of a query. The
+// buckets of a histogram are read together, even if they are summed separately.
 bool stays_whole(const Use& use, const Matcher& own) {
   if (own.label != metric_name_label && own.label != "le" && use.sum && use.sum->keeps(own.label))
     return true;
@@ -98,7 +98,7 @@ bool names_origin(std::string_view label) {
   return label.starts_with("k8s_") || contains(places, label) || contains(stream_services, label);
 }
 
-// Each of many remedies has its own lists.
+// Charges the memory budget, since each of many remedies keeps its own lists of readers.
 bool has_room_for_reader() {
   EvaluationBudget* const budget = ThreadBudget::current();
   return budget == nullptr || budget->take_bytes(128);
@@ -166,7 +166,7 @@ void Readers::add_branch(const Branch& branch) {
              each.operation == LogSelector::Operation::equal && each.value != "up" &&
              own.accepts_name(each.value);
     };
-    // Backends make this metric of each resource that has any other.
+    // Backends create target_info for each resource that has any other metric.
     const bool reads_resource =
         branch.family == otlp_family && !has_own_name && use.accepts_name("target_info");
     const bool reads_metric = reads_resource || std::ranges::any_of(branch.metrics, reads) ||
@@ -188,7 +188,7 @@ void Readers::add_branch(const Branch& branch) {
 bool Readers::is_uneven(const Use& use) const {
   const auto others = std::ranges::equal_range(usage_.uses, use.group, {}, &Use::group);
   if (use.has_offset) return false;
-  // A quantile minds only a lag among its own buckets.
+  // A quantile is only wrong if some of its own buckets lag behind the others.
   if (use.takes_rate && !use.feels_lag) return split_.contains(&use);
   return (use.takes_rate || use.reads_values) && std::ranges::any_of(others, [&](const Use& other) {
            return &other != &use &&
@@ -249,7 +249,7 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
   return with_dependents(std::move(broken));
 }
 
-// Returns these uses, and all that get their lag through recording rules.
+// Returns these uses, plus all that inherit their lag through recording rules.
 std::set<const Use*> Readers::with_later_readers(std::set<const Use*> uses) const {
   std::vector<const Use*> open(uses.begin(), uses.end());
   while (!open.empty() && has_time_for(1)) {

@@ -1,4 +1,4 @@
-// Finds the queries that read what a remedy takes. When in doubt, a query counts.
+// Finds the queries that read data which a remedy removes. When in doubt, a query counts.
 #pragma once
 
 #include <map>
@@ -9,10 +9,10 @@ namespace alloy::cost {
 
 class Readers {
  public:
-  // The usage outlives it.
+  // `usage` must outlive this object.
   Readers(const Usage& usage, Signal signal);
 
-  // Is called with each series or stream that the remedy takes, and then with each branch.
+  // Call this for each series or stream that the remedy affects, then add_branch() for each branch.
   void add_labels(std::span<const Label> labels);
   void add_branch(const Branch& branch);
 
@@ -30,10 +30,10 @@ class Readers {
 
   const Usage& usage_;
   const Signal signal_;
-  std::vector<const Use*> nameless_;  // Those that haven't been found yet.
+  std::vector<const Use*> nameless_;  // Uses without a metric name, not matched yet.
   std::set<const Use*> found_;
-  std::set<const Use*> split_;  // One of their sums may also have series that stay as they are.
-  // These uses only leave the series out because of some labels.
+  std::set<const Use*> split_;  // Uses whose sums may also include unchanged series.
+  // A use that would read the series if it weren't for these labels.
   struct Excluding {
     const Use* use;
     std::vector<std::string> labels;

@@ -1,4 +1,4 @@
-// A way to send less, and its text for the configuration.
+// Describes a remedy, which is a way to send less data, and writes its configuration text.
 #pragma once
 
 #include <set>
@@ -17,21 +17,21 @@ inline constexpr size_t names_max = 100;
 struct Remedy {
   Signal signal = Signal::metrics;
   Matchers matchers;
-  // Without it, the data is dropped. Metrics are added up; other signals lose these attributes.
+  // If unset, the data is dropped. If set, metrics are summed and other signals lose attributes.
   std::optional<Grouping> grouping = {};
 };
 
 bool accepts_all(const Matchers& matchers, std::span<const Label> labels);
 std::string selector_text(const Matchers& matchers);
 
-// The part of the matched data that one text can deal with. The views belong to the table.
+// The part of the matched data that one rule or stage can handle. The table owns the texts.
 struct Branch {
   Branch(const Remedy& remedy, std::span<const Label> first);
 
   std::string_view family;
-  Matchers matchers;  // Those of the remedy, in terms of labels that the data really has.
+  Matchers matchers;  // The remedy's matchers, using labels that the data really has.
   Names metrics;
-  Names labels;  // Those of metrics, or the attributes that other signals lose.
+  Names labels;  // The metrics' labels, or the attributes that other signals lose.
 };
 
 // Returns the rule, stage or statement, with a comment that says where it goes.

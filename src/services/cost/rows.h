@@ -8,7 +8,7 @@
 
 namespace alloy::cost {
 
-// One signal during Meter::look().
+// The counts of one signal, valid during Meter::look().
 struct Counted {
   Signal signal;
   const Table& items;
@@ -16,7 +16,7 @@ struct Counted {
   Times times;
 };
 
-// Such an entry only remains to show that something has shrunk.
+// An idle entry is only kept to show that something has shrunk.
 inline bool is_idle(const Amount& amount) { return amount.series == 0 && amount.items == 0; }
 
 struct Row {
@@ -28,7 +28,7 @@ struct Row {
 
 struct Rows {
   Times times;
-  size_t sample_size = 0;  // The total has a sample of this many series, and the rows smaller ones.
+  size_t sample_size = 0;  // Series sampled for the total. Rows have smaller samples.
   Row total = {};
   Amount overflow = {};  // The part of the whole signal that has overflow_label.
   std::vector<Row> list = {};

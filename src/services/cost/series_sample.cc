@@ -11,7 +11,7 @@ namespace alloy::cost {
 namespace {
 
 constexpr uint64_t is_active = 1;
-constexpr uint64_t was_active = 2;  // This is at Times::growth_begin.
+constexpr uint64_t was_active = 2;  // Active at Times::growth_begin.
 constexpr uint64_t marks = is_active | was_active;
 
 }  // namespace
@@ -32,7 +32,7 @@ void SeriesSample::keep_smallest(size_t size) {
   entries_.resize(size);
 }
 
-// The text has the limit, and then the entries.
+// The encoding starts with the hash limit, followed by the entries.
 std::string SeriesSample::encode(size_t size) const {
   SeriesSample kept = *this;
   kept.keep_smallest(size);

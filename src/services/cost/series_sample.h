@@ -18,7 +18,7 @@ class SeriesSample {
  public:
   static constexpr size_t size_max = 8192;
 
-  // `amount` is that of the one series with this hash.
+  // Adds the series with this hash. `amount` must be that of this series alone.
   void add(uint64_t hash, const Amount& amount);
   // Returns a text of at most `size` hashes for merge().
   std::string encode(size_t size) const;
@@ -32,12 +32,12 @@ class SeriesSample {
   static constexpr size_t entry_bytes = 6;
 
   void keep_smallest(size_t size);
-  // Returns the number of distinct series with this mark, divided by the number of all.
+  // Returns the number of distinct series with this mark, divided by their number with duplicates.
   double distinct_share(uint64_t mark) const;
 
   // An entry is a hash whose two lowest bits say when its series was active.
   std::vector<uint64_t> entries_;
-  uint64_t limit_ = (uint64_t{1} << 8 * entry_bytes) - 1;  // No entry below this is missing.
+  uint64_t limit_ = (uint64_t{1} << 8 * entry_bytes) - 1;  // All hashes below this are kept.
 };
 
 }  // namespace alloy::cost

@@ -11,11 +11,11 @@
 namespace alloy::cost {
 namespace {
 
-// With half as many, the standard error of the estimate is 0.45 %.
+// With half this many sampled label sets, the estimate has a standard error of 0.45 %.
 constexpr size_t witnesses_max = 100'000;
 constexpr uint64_t level_max = 32;
 constexpr size_t main_value_bytes_max = 256;
-// This covers the index and the allocator's headers.
+// The bytes per item for the index and the allocator's headers.
 constexpr size_t overhead_bytes = 32;
 // Senders wait for the lock while a reader copies this many entries.
 constexpr size_t entries_per_lock = 1024;
@@ -171,8 +171,8 @@ void Table::index_entry(uint32_t index) {
   bytes_ += sizeof entry + entry.pairs.size() * sizeof(uint32_t) + overhead_bytes;
 }
 
-// Names can be countless too, and so can services and tenants, so there are three kinds of sums.
-// The last always gets room, since only the configuration makes destinations.
+// Names, services and tenants can be unbounded too, so there are three ever coarser overflow sums.
+// The coarsest always gets room, since only the configuration creates destinations.
 uint32_t Table::sum_for(std::span<const Label> labels, uint32_t now) {
   std::vector<Label> kept;
   kept.reserve(8);
@@ -297,7 +297,7 @@ size_t Table::bytes() const {
   return bytes_;
 }
 
-// The text has the witnesses, the pairs and the entries. The first two begin with their number.
+// Writes the overflow samples, the label pairs and the entries. The first two start with a count.
 void Table::save(std::string& out) const {
   MutexLock first_lock(mutex_);
   const size_t pairs = pairs_.size();

@@ -21,10 +21,10 @@ inline constexpr size_t set_labels_max = 256;
 inline constexpr size_t set_bytes_max = 64 << 10;
 
 struct Amount {
-  int64_t series = 0;  // The sets of labels that are active.
+  int64_t series = 0;  // The number of active label sets.
   int64_t growth = 0;
   double bytes_per_second = 0;
-  // These two were sent since Times::sums_begin.
+  // The items and bytes sent since Times::sums_begin.
   double items = 0;
   double bytes = 0;
 
@@ -41,7 +41,7 @@ struct Times {
 struct Sent {
   uint32_t items = 1;
   double bytes = 0;
-  std::optional<int64_t> time_ms = {};  // That of the last sample, unless it ends its series.
+  std::optional<int64_t> time_ms = {};  // The last sample's time, unless it ends the series.
 };
 
 // add() and add_guessed() may be called from any thread at any time. The other functions must take
@@ -50,21 +50,21 @@ class Table {
  public:
   explicit Table(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // Holds what one item of a request tells about the next.
+  // Carries lookup hints from one item of a request to the next.
   struct Cursor {
     // Series come in the same order again and again, so the entry after the last one is a good
     // guess. A fingerprint confirms it, and takes less time to make than the hash.
     size_t index = 0;
-    uint64_t fingerprint = 0;  // 0 means none.
-    // These stand for the first labels, which may be long and shared by all items. The caller cuts
-    // off those of labels that it replaces.
+    uint64_t fingerprint = 0;  // 0 means that there is no fingerprint.
+    // The pair numbers of the leading labels, which may be long and shared by all items. The caller
+    // removes the numbers of labels that it replaces.
     std::vector<uint32_t> pairs;
-    // These describe the entry that the last item went to.
+    // `hash` and `is_new` describe the entry that the last item was added to.
     uint64_t hash = 0;
     bool is_new = false;
     uint64_t rebuilds = 0;  // The pairs are valid until the table is rebuilt again.
   };
-  // Returns false if the guess is wrong. Both functions move the cursor on to the next entry.
+  // Returns false if the cursor's guess is wrong. Like add(), it advances the cursor.
   bool add_guessed(Cursor& cursor, const Sent& sent, uint32_t now);
   void add(std::span<const Label> labels, uint64_t hash, const Sent& sent, uint32_t now,
            Cursor& cursor);
@@ -72,12 +72,12 @@ class Table {
   // Does nothing if no entry has this hash.
   void add_known(uint64_t hash, const Sent& sent, uint32_t now);
 
-  // Requests don't show the types that senders have declared. Both may be called at any time.
+  // Declared metric types aren't in requests, so they are noted separately, at any time.
   enum class Declared : uint8_t { as_named, otherwise };
   void note_type(std::string_view name, Declared declared);
   MisleadingNames misleading_names() const;
 
-  // The texts stay valid until forget(). Equal labels have the same address. False ends the visit.
+  // Texts stay valid until forget(), and equal labels share an address. Return false to stop.
   using Visit = std::function<bool(std::span<const Label>, const Amount&)>;
   void visit(const Times& times, const Visit& take) const;
 
@@ -95,18 +95,18 @@ class Table {
     std::string name;
     std::string value;
   };
-  // This is stored as it is in memory.
+  // This struct is saved to disk byte for byte.
   struct Counts {
     uint64_t hash = 0;
-    std::array<double, 2> bytes = {};  // The present period is the first.
+    std::array<double, 2> bytes = {};  // The current period comes first.
     std::array<uint32_t, 2> items = {};
     uint32_t first = 0;
     uint32_t last = 0;
-    // These three give the interval of a series. The timestamps wrap around.
+    // The next three fields give the series' sample interval. The timestamps wrap around.
     uint32_t samples = 0;
     uint32_t first_ms = 0;
     uint32_t last_ms = 0;
-    uint32_t weight = 1;  // It is 0 for the sums of what had no room.
+    uint32_t weight = 1;  // 0 for the sums of label sets that had no room.
 
     void add(const Sent& sent, uint32_t now);
   };
@@ -115,7 +115,7 @@ class Table {
     std::vector<uint32_t> pairs;
     uint64_t fingerprint = 0;
   };
-  // Stands for 2^level sets that had no room. It is stored in the same way.
+  // A sample that stands for 2^level label sets that had no room. It is saved byte for byte.
   struct Witness {
     uint64_t sum_hash = 0;
     uint32_t first = 0;
@@ -123,7 +123,7 @@ class Table {
     uint64_t level = 0;
   };
 
-  // These three return the number of an entry.
+  // find(), insert() and sum_for() return the number of an entry.
   uint32_t find(uint64_t hash) REQUIRES(mutex_);
   uint32_t insert(std::span<const Label> labels, const Counts& counts,
                   std::span<const uint32_t> first_pairs = {}) REQUIRES(mutex_);
@@ -135,10 +135,10 @@ class Table {
 
   const size_t bytes_max_;
   mutable Mutex mutex_;
-  size_t bytes_ GUARDED_BY(mutex_) = 0;  // Without the witnesses.
+  size_t bytes_ GUARDED_BY(mutex_) = 0;  // Doesn't include `witnesses_`.
   std::deque<Pair> pairs_ GUARDED_BY(mutex_);
   std::deque<Entry> entries_ GUARDED_BY(mutex_);
-  IdTable pair_numbers_ GUARDED_BY(mutex_);  // A number is an index plus one.
+  IdTable pair_numbers_ GUARDED_BY(mutex_);  // Holds each pair's index plus one.
   IdTable entry_numbers_ GUARDED_BY(mutex_);
   std::unordered_map<uint64_t, Witness> witnesses_ GUARDED_BY(mutex_);
   MisleadingNames misleading_names_ GUARDED_BY(mutex_);

@@ -55,7 +55,7 @@ void Tally::count_attribute(std::string_view key, size_t bytes) {
   note(attribute_cursor_, sent);
 }
 
-// A call for each field would take longer than reading it, so the reader is inlined into these.
+// The protobuf reader is inlined here, since a call per field would cost more than reading it.
 [[gnu::flatten]] std::string_view bytes_at(std::string_view message, uint32_t field) {
   for (ProtobufReader in(message); in.next();)
     if (in.field() == field) return in.bytes();

@@ -23,10 +23,10 @@ class Tally {
   Tally(const Tally&) = delete;
   Tally& operator=(const Tally&) = delete;
 
-  // This is the first call. An empty tenant stands for that of the destination.
+  // Must be called first. An empty tenant means the destination's tenant.
   void begin(Signal signal, std::string_view family, std::string_view tenant);
 
-  // Its labels describe what is counted while it lives. Their texts must outlive it.
+  // Adds labels to everything counted during its lifetime. The label texts must outlive it.
   class Level {
    public:
     explicit Level(Tally& tally) : tally_(tally), size_(tally.labels_.size()), hash_(tally.hash_) {}
@@ -75,7 +75,7 @@ class Tally {
   Table::Cursor attribute_cursor_;
   const bool notes_amounts_ = meter_.has_room_in_journal();
   const size_t journal_bytes_max_ = meter_.journal_bytes_left();
-  std::string journal_;  // Meter::replay() reads it.
+  std::string journal_;  // Journal records for Meter::replay().
 };
 
 // A protobuf message, and its size together with its share of the messages around it.
@@ -83,7 +83,7 @@ struct Part {
   std::string_view message;
   double bytes = static_cast<double>(message.size());
 
-  // Calls `take` with each field of this number. They share the other bytes evenly.
+  // Calls `take` for each field with this number, dividing the other bytes evenly among them.
   void divide(uint32_t field, const auto& take) const {
     double rest = bytes;
     double count = 0;
@@ -98,7 +98,7 @@ struct Part {
   }
 };
 
-// These return the first field with this number, or else what is empty.
+// These functions return the first field with this number, or an empty value if there is none.
 std::string_view bytes_at(std::string_view message, uint32_t field);
 uint64_t number_at(std::string_view message, uint32_t field);
 // Reads a message that has a name and a value, as all protocols have them.

@@ -11,7 +11,7 @@ namespace alloy::cost {
 // Other headers may choose a tenant too, but they may as well hold a token.
 inline constexpr std::string_view tenant_header = "x-scope-orgid";
 
-// A base of those senders of OTLP whose `headers` may have it.
+// The base class of OTLP senders whose `headers` may contain the tenant header.
 struct ConfiguredTenant {
   static ConfiguredTenant in(const auto& headers) {
     for (const auto& [name, value] : headers)

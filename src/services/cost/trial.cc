@@ -17,7 +17,7 @@ namespace {
 constexpr double result_interval_seconds = 60;
 constexpr size_t candidates_max = 200;
 
-// Is shown everything that its remedy may match. Its views belong to the tables.
+// Evaluates one remedy against all the data that it may match. The tables own the texts.
 class Trial {
  public:
   Trial(Remedy remedy, const Usage& usage)
@@ -45,7 +45,7 @@ class Trial {
   Readers readers_;
   std::map<std::pair<std::string_view, size_t>, TriedBranch> branches_;
   std::unordered_set<uint64_t> results_;
-  // A label's value is empty once it has had two.
+  // Maps each label to its only value, or to an empty text once it has had two values.
   std::unordered_map<std::string_view, std::string_view> values_;
   std::vector<Label> last_labels_;
   const Branch* last_branch_ = nullptr;
@@ -82,7 +82,7 @@ void Trial::add_item(std::span<const Label> labels, const Amount& amount) {
   last_labels_.resize(labels.size());
   for (size_t i = 0; i < labels.size(); ++i) {
     const auto& [name, value] = labels[i];
-    // Neighbours share most labels.
+    // Consecutive series share most labels, so repeated ones are skipped.
     if (std::exchange(last_labels_[i], labels[i]).value.data() == value.data() ||
         is_about_sending(name))
       continue;
@@ -97,7 +97,7 @@ void Trial::add_item(std::span<const Label> labels, const Amount& amount) {
 void Trial::add_result(const Branch& branch, std::span<const Label> labels, const Amount& amount) {
   const bool is_otlp = branch.family == otlp_family;
   uint64_t hash = 0;
-  // These are about the sizes of a sample and of the frame of a label.
+  // The constants approximate the encoded size of a sample and the overhead of a label.
   double whole = is_otlp ? 29 : 21;
   double removed = 0;
   for (const Label& label : labels) {

@@ -19,13 +19,13 @@ namespace {
 // This word takes the place of each variable of Grafana.
 constexpr std::string_view variable_word = "__variable__";
 constexpr size_t query_bytes_max = 64 << 10;
-// A range must cover two results of prometheus.aggregate, and the time that they are behind.
+// A query's range must cover two results of prometheus.aggregate, plus their delay.
 constexpr Duration range_min = 5min;
-// This covers the default interval, a scrape interval and `max_delay`.
+// The offset covers the default aggregation interval, a scrape interval and `max_delay`.
 constexpr Duration offset_min = 3min;
 constexpr std::array<std::string_view, 3> rate_functions = {"rate", "irate", "increase"};
-// The sum of their results is their result for the sum, also when series come and go. The first is
-// a plain parenthesis.
+// These functions give the same result before or after a sum, even when series come and go. The
+// empty name stands for plain parentheses.
 constexpr std::array<std::string_view, 3> linear_functions = {"", "histogram_count",
                                                               "histogram_sum"};
 
@@ -67,7 +67,7 @@ Result<Matcher> compile_matcher(const QueryToken::Matcher& written) {
   return matcher;
 }
 
-// Returns them with the name of the metric as one more.
+// Returns the selector's matchers, plus one for the name of the metric.
 std::vector<QueryToken::Matcher> all_matchers(const QueryToken& selector) {
   std::vector<QueryToken::Matcher> all = selector.matchers;
   const std::string label(metric_name_label);
@@ -114,7 +114,7 @@ std::optional<Grouping> grouping_of(const QueryToken* list) {
   return Grouping{.by = {}, .without = names};
 }
 
-// A variable is taken to be long enough.
+// A duration given by a Grafana variable is assumed to be long enough.
 bool is_shorter(std::string_view written, Duration limit) {
   std::string length(written);
   if (!length.empty() && ascii::is_digit(length.back())) length += 's';
@@ -131,7 +131,7 @@ class UseFinder {
     if (frames_.size() > 1) return fail("unclosed left parenthesis");
     return std::move(uses_);
   }
-  // These two follow find().
+  // compares() and has_unknown_metric() are only valid after find().
   bool compares() const { return has("<") || has(">"); }
   bool has_unknown_metric() const { return has_unknown_metric_; }
 
@@ -139,12 +139,12 @@ class UseFinder {
   struct Frame {
     std::string function;
     const QueryToken* list = nullptr;
-    std::optional<size_t> use = {};  // Its only operand, if that is still followed.
+    std::optional<size_t> use = {};  // The selector that is the only operand, while tracked.
     bool has_operand = false;
     bool is_linear = true;
   };
 
-  // A place in front of the first token has wrapped around.
+  // An index before the first token has wrapped around, so it is out of range too.
   const QueryToken* token_at(size_t place, QueryToken::Kind kind) const {
     return place < tokens_.size() && tokens_[place].kind == kind ? &tokens_[place] : nullptr;
   }
@@ -204,8 +204,8 @@ Result<> UseFinder::add_selector(const QueryToken& token) {
     return each.label == metric_name_label && each.value == ".*";
   };
   if (std::ranges::any_of(use.matchers, is_any_name)) {
-    // A variable by itself is taken for a number behind an operand, or as the first of several
-    // arguments.
+    // A lone Grafana variable is assumed to be a number if it follows an operand or is the first of
+    // several arguments.
     const bool is_parameter = place_ + 1 < tokens_.size() && tokens_[place_ + 1].text == ",";
     has_unknown_metric_ |= token.text != variable_word || range != nullptr ||
                            (!frames_.back().has_operand && !is_parameter);
@@ -274,7 +274,7 @@ class StreamCheck {
   }
 
  private:
-  // A place in front of the first token has wrapped around.
+  // An index before the first token has wrapped around, so it is out of range too.
   std::string at(size_t place) const {
     return place < tokens_.size() ? ascii::lower(tokens_[place].text) : "";
   }
@@ -334,7 +334,7 @@ Result<> Usage::add_query(Query query) {
   if (budget != nullptr && !budget->take_bytes(bytes)) return fail(budget->refusal());
   UseFinder finder(std::move(tokens));
   TRY(std::vector<Use> found, finder.find());
-  // Each result lags by itself, so not even a ratio of two of them is right.
+  // Each aggregated series has its own lag, so even a ratio of two rates is wrong.
   const bool needs_true_rate =
       query.kind == recording_rule || query.has_outer_condition || finder.compares();
   for (Use& use : found) {

@@ -13,7 +13,7 @@ namespace alloy::cost {
 
 using Matcher = LogSelector::Matcher;
 using Matchers = std::vector<Matcher>;
-// These are in the order of LogSelector::Operation.
+// The operators are in the order of LogSelector::Operation.
 inline constexpr std::array<std::string_view, 4> operations = {"=", "!=", "=~", "!~"};
 // Reads a selector whose names may also be quoted, as those with dots must be.
 Result<Matchers> parse_selector(std::string_view text);
@@ -25,7 +25,7 @@ struct Query {
   std::string text;
   bool may_be_promql = true;
   bool may_be_logql = true;
-  bool needs_single_streams = false;  // As LogQL, its result depends on which lines share labels.
+  bool needs_single_streams = false;  // The LogQL result depends on which lines share labels.
   bool has_outer_condition = false;   // An alert of Grafana has its conditions beside its queries.
   size_t first_of_alert = 0;          // The index of the first query of such an alert.
 };
@@ -35,30 +35,30 @@ inline constexpr std::string_view recording_rule = "recording rule";
 struct Use {
   // Returns why the query's result changes if the metric is added up over the label, or nothing.
   std::optional<std::string> objection(std::string_view label) const;
-  // The same for what the results of prometheus.aggregate lack, whichever labels they lose.
+  // Returns why the result changes with totals of prometheus.aggregate, whichever labels they drop.
   std::optional<std::string> objection_to_totals() const;
   bool accepts_name(std::string_view name) const;
 
   size_t query = 0;
-  size_t group = 0;  // It is the same for uses whose results may be combined, and never falls.
-  Matchers matchers = {};  // Without those whose value depends on a variable.
+  size_t group = 0;        // Equal for uses whose results may be combined; in ascending order.
+  Matchers matchers = {};  // Omits matchers whose value depends on a variable.
   std::set<std::string, std::less<>> selecting = {};
   bool has_name = false;
   std::optional<Grouping> sum = {};  // Set if only a sum of the series matters.
-  bool reads_values = true;          // Otherwise, only their increase or presence matters.
+  bool reads_values = true;          // If false, only increase or presence matters.
   bool has_short_range = false;
-  bool has_offset = false;  // It looks back at least as far as totals lag.
-  // It takes a rate up to now, which is too low for a total. A quantile of such rates isn't.
+  bool has_offset = false;  // The offset covers the lag of aggregated totals.
+  // The query takes a rate up to now, which lagging totals make too low. Quantiles aren't affected.
   bool feels_lag = false;
   bool takes_rate = false;
   bool takes_irate = false;
-  bool needs_true_rate = false;  // One that is too low would be recorded, or fire or hide an alert.
+  bool needs_true_rate = false;  // A low rate would be recorded, or fire or hide an alert.
   bool has_counter_name = false;
   bool has_gauge_name = false;
-  bool reads_increase = false;  // Of numbers, not of native histograms.
+  bool reads_increase = false;  // Reads an increase of floats, not of native histograms.
 };
 
-// All of it charges the budget of the thread.
+// All of these functions charge the thread's evaluation budget.
 struct Usage {
   // Takes a file in YAML or JSON. What it can't read in it is added to `unchecked`.
   Result<> add_file(std::string_view name, std::string_view text);

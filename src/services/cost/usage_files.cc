@@ -102,7 +102,7 @@ Result<> QueryFinder::read_yaml(std::string_view text) {
   while (!text.empty() && has_time_for(100)) {
     const std::string_view document = text.substr(0, std::min(text.find("\n---"), text.size()) + 1);
     const auto tree = parse_yaml(document);
-    // A second attempt with the lines in front of it gives the error its line in the file.
+    // Parsing again with leading blank lines makes the error name the right line of the file.
     if (!tree) TRY(parse_yaml(std::string(lines_before, '\n').append(document)));
     if (!tree) return std::unexpected(tree.error());
     walk(*tree, {});

@@ -20,7 +20,7 @@ namespace {
 using net::ServerRequest;
 using net::ServerResponse;
 
-// More than any document with its variables takes.
+// This limit exceeds the size of any query document with its variables.
 constexpr size_t body_bytes_max = 1 << 20;
 
 constexpr std::string_view plain_json = "application/json";
@@ -37,7 +37,7 @@ Answer refused(ResponseError error, int status = 422) {
   return {status, response_json(std::span(&error, 1))};
 }
 
-// The only one needs no name.
+// The name may be omitted if the document has only one operation.
 const Operation* find_operation(const Document& document, std::string_view name) {
   if (name.empty() && document.operations.size() == 1) return document.operations.data();
   const auto found = std::ranges::find(document.operations, name, &Operation::name);
@@ -57,7 +57,7 @@ std::string_view answer_type(const ServerRequest& request) {
 }
 
 ServerResponse response_of(Answer answer, std::string_view type) {
-  // The newer type has another status for requests that can't be answered.
+  // application/graphql-response+json uses status 400 instead of 422 for invalid requests.
   const bool is_refused = answer.status == 422 && type == graphql_json;
   return {.status = is_refused ? 400 : answer.status,
           .headers = {{"Content-Type", std::string(type)}, {"Vary", "Accept, Accept-Encoding"}},
@@ -82,7 +82,7 @@ std::optional<ApiRequest> read_body(std::string_view body, Scratch& scratch) {
                     .variables = variables != nullptr ? to_json(*variables) : ""};
 }
 
-// A request that is no request yet.
+// Extracts the GraphQL request from an HTTP request, or returns the error answer.
 std::expected<ApiRequest, Answer> read_api_request(const ServerRequest& request,
                                                    std::string_view body) {
   if (request.method == "GET") {

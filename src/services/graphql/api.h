@@ -12,7 +12,7 @@ namespace alloy::graphql {
 
 struct ApiOptions {
   bool is_enabled = false;
-  bool has_playground = false;  // Only counts if the rest is enabled.
+  bool has_playground = false;  // Has no effect unless the API is enabled.
   BuildDetails build;
 };
 
@@ -32,10 +32,10 @@ struct Answer {
 Answer answer_api_request(const ApiRequest& api_request, const ProgramView& program, Clock& clock);
 
 struct Api {
-  std::function<ProgramView()> view;  // As it is now.
+  std::function<ProgramView()> view;  // Returns the program's current state.
   Executor& executor;
   Clock& clock;
-  StopToken closing = {};  // It ends the queries that wait for their turn.
+  StopToken closing = {};  // Cancels the queries that wait for their turn.
 
   void add_routes(HttpRouter& router, const std::string& base, bool has_playground) const;
 };

@@ -6,7 +6,7 @@ namespace {
 
 using Kind = TypeDefinition::Kind;
 
-// Nothing here is deprecated, so it makes no difference.
+// Nothing in this schema is deprecated, so this argument has no effect.
 InputDefinition include_deprecated() {
   return {"includeDeprecated", type_of("Boolean"), "Whether to list what is deprecated.", "false"};
 }

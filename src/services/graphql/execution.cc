@@ -10,8 +10,7 @@
 namespace alloy::graphql {
 namespace {
 
-// All selections of one name in the answer: the fields of the first, and what any of them selects
-// in it.
+// All selections with the same response name: the first one, and the sub-selections of all.
 struct SelectedField {
   const Selection* first;
   std::vector<const std::vector<Selection>*> selections;
@@ -38,8 +37,8 @@ class Execution {
               std::set<std::string_view>& visited, SelectedFields& out) const;
   bool is_left_out(const std::vector<Directive>& directives) const;
 
-  // These write JSON at the end of the answer. False: it is null, and must not be; then what they
-  // wrote has to go.
+  // These functions append JSON to the answer. They return false if a non-null value is null, and
+  // their output must then be removed.
   bool write_object(const ObjectValue& object, const SelectedFields& fields);
   bool write_field(const ObjectValue& object, const SelectedField& field);
   bool write_value(const FieldValue& value, const TypeReference& type, const SelectedField& field);
@@ -56,7 +55,7 @@ class Execution {
   const ExecutionLimits limits_;
   const SteadyTime deadline_;
   std::string out_;
-  std::vector<std::string> path_;  // Each part as JSON.
+  std::vector<std::string> path_;  // Each path element, encoded as JSON.
   std::vector<ResponseError> errors_;
   std::string given_up_;  // The reason why nothing more is written.
 };

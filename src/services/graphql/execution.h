@@ -49,7 +49,7 @@ struct FieldValue {
   std::variant<std::string, ObjectValue, std::vector<ObjectValue>> value = "null";
 };
 
-// Scalars: a text, or null for an empty one.
+// These functions make scalars. text_or_null() returns null for an empty text.
 FieldValue text_value(std::string_view text);
 FieldValue text_or_null(std::string_view text);
 FieldValue boolean_value(bool value);
@@ -59,8 +59,8 @@ struct ExecutionLimits {
   Duration time_max = 10s;
 };
 
-// The answer with the errors of its fields. A field that fails is null, or what it is in if it must
-// not be null.
+// Returns the answer with its field errors. A failed field is null; if it is non-null, its parent
+// becomes null.
 std::string execute(const Document& document, const Operation& operation,
                     const Variables& variables, const Schema& schema, const ObjectValue& root,
                     Clock& clock, const ExecutionLimits& limits = {});

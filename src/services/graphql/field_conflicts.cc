@@ -24,7 +24,7 @@ size_t count_comparisons(const std::vector<Argument>& members, bool is_list) {
 
 bool are_equal(const Literal& a, const Literal& b);
 
-// In any order.
+// The order of the arguments doesn't matter.
 bool are_equal(const std::vector<Argument>& a, const std::vector<Argument>& b) {
   return a.size() == b.size() && std::ranges::all_of(a, [&](const Argument& argument) {
            const Literal* other = find_argument(b, argument.name);
@@ -111,7 +111,7 @@ void FieldConflicts::check(const std::vector<Selection>& selections) {
       const Entry& a = entries[i];
       const Entry& b = entries[j];
       if (a.field->alias != b.field->alias) break;
-      // Fields of one fragment are compared where that is checked itself.
+      // Two fields of the same fragment are compared when that fragment is checked.
       if (a.spread == b.spread && a.spread != 0) continue;
       const std::string why = reason(*a.field, *b.field);
       if (why.empty()) continue;

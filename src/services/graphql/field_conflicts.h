@@ -22,7 +22,7 @@ class FieldConflicts {
   struct Entry {
     const Selection* field;
     size_t spread;  // The fragment of the selection that it comes from; 0 means none.
-    size_t order;   // In the request.
+    size_t order;   // The field's position in the request.
   };
   using Entries = std::vector<Entry>;
 
@@ -36,7 +36,7 @@ class FieldConflicts {
 
   const Document& document_;
   QueryErrors& errors_;
-  std::set<std::pair<const Selection*, const Selection*>> compared_;  // Each once.
+  std::set<std::pair<const Selection*, const Selection*>> compared_;  // Each pair is compared once.
   size_t steps_ = 0;
 };
 

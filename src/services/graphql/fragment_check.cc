@@ -45,7 +45,7 @@ class CycleSearch {
   std::vector<std::string_view> open_;  // Names of the fragments that we are in.
 };
 
-// Only for fragments without cycles.
+// Measures the depth of selections. The fragments must have no cycles.
 class DepthMeter {
  public:
   explicit DepthMeter(const Document& document) : document_(document) {}

@@ -130,7 +130,7 @@ ObjectValue schema_object(const Schema& schema) {
               return list_of(schema.directives,
                              [&](const auto& d) { return show_directive(schema, d); });
             if (field == "queryType") return FieldValue{show_type(schema, schema.query())};
-            return FieldValue();  // No description, no mutations, no subscriptions.
+            return FieldValue();  // The schema has no description, mutations or subscriptions.
           }};
 }
 

@@ -1,11 +1,11 @@
-// The schema as something that can be asked for: what editors of GraphQL need to help.
+// GraphQL introspection: lets clients such as editors query the schema itself.
 #pragma once
 
 #include "services/graphql/execution.h"
 
 namespace alloy::graphql {
 
-// __schema and __type. The schema has to outlive what they give.
+// Return the values of __schema and __type. The schema must outlive them.
 ObjectValue schema_object(const Schema& schema);
 FieldValue type_object(const Schema& schema, std::string_view name);
 

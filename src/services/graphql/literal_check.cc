@@ -71,7 +71,7 @@ void check_literal(const Literal& literal, const TypeReference& expected, const 
                                             literal.text(), expected.text()));
     return;
   }
-  // Other scalars than these say for themselves what they take.
+  // Custom scalars define their own syntax, so only the built-in ones are checked.
   constexpr std::string_view checked[] = {"Int", "Float", "String", "Boolean", "ID"};
   if (std::ranges::find(checked, type->name) == std::end(checked)) return;
   if (!fits_scalar(literal.kind, type->name)) errors.add(literal.place, misfit(literal, expected));

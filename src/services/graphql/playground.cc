@@ -6,7 +6,7 @@ namespace {
 using net::ServerRequest;
 using net::ServerResponse;
 
-// Nothing from elsewhere, no script or style inside the document, no frame around it.
+// Forbids other origins, inline scripts and styles, and embedding in a frame.
 constexpr std::string_view policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";

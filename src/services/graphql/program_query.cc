@@ -30,7 +30,7 @@ class ShownComponent {
     if (field == "health") return FieldValue{show_health(info_.health)};
     if (!has_details_) {
       has_details_ = true;
-      // One that has gone meanwhile keeps what is known.
+      // If the component has been removed meanwhile, the earlier information is used.
       if (auto found = directory_.find_component(info_.global_id())) info_ = *std::move(found);
     }
     LazyJson json = field == "arguments" ? info_.arguments

@@ -15,7 +15,7 @@ inline constexpr std::string_view validation_failed = "GRAPHQL_VALIDATION_FAILED
 
 struct ResponseError {
   std::string message;
-  std::string path = "";  // JSON: ["components",0,"id"]; may be empty.
+  std::string path = "";  // A JSON path such as ["components",0,"id"], or empty.
   std::optional<Place> place = std::nullopt;
   std::string_view code = "";
 };

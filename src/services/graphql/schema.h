@@ -14,7 +14,7 @@ struct InputDefinition {
   std::string name;
   TypeReference type;
   std::string description;
-  std::optional<std::string> default_value = std::nullopt;  // As it is written.
+  std::optional<std::string> default_value = std::nullopt;  // In GraphQL syntax.
 
   bool has_to_be_given() const { return type.is_required && !default_value; }
 };
@@ -36,8 +36,8 @@ struct TypeDefinition {
   std::string name;
   Kind kind = Kind::object;
   std::string description;
-  std::vector<FieldDefinition> fields = {};  // Only for objects.
-  std::vector<WordDefinition> words = {};    // Only for enumerations.
+  std::vector<FieldDefinition> fields = {};  // Only object types have fields.
+  std::vector<WordDefinition> words = {};    // Only enum types have values.
 
   bool is_object() const { return kind == Kind::object; }
   const FieldDefinition* find_field(std::string_view field) const;
@@ -59,7 +59,7 @@ struct Schema {
   const TypeDefinition& query() const { return *find_type("Query"); }
 };
 
-// The one of this program.
+// Returns the GraphQL schema of this program.
 const Schema& program_schema();
 
 // The types that describe a schema itself (chapter 4 of the specification), and the scalars that

@@ -8,7 +8,7 @@
 namespace alloy::graphql {
 namespace {
 
-// Another case of letters is one change together.
+// All differences in letter case together count as one edit.
 size_t distance_between(std::string_view a, std::string_view b) {
   return a == b ? 0 : std::max<size_t>(1, distance_ignoring_case(a, b));
 }
@@ -16,7 +16,7 @@ size_t distance_between(std::string_view a, std::string_view b) {
 }  // namespace
 
 std::string did_you_mean(std::string_view written, std::span<const std::string> candidates) {
-  constexpr size_t written_bytes_max = 100;  // No name is longer, and comparing costs.
+  constexpr size_t written_bytes_max = 100;  // No name is longer, and comparing is slow.
   constexpr size_t named_max = 5;
   if (written.size() > written_bytes_max) return "";
   const size_t distance_max = written.size() * 2 / 5 + 1;

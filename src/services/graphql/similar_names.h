@@ -1,4 +1,4 @@
-// " Did you mean "version"?" for names that are almost right.
+// Suggests similar names for a misspelled one, as in " Did you mean "version"?".
 #pragma once
 
 #include <span>

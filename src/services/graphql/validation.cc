@@ -53,7 +53,7 @@ class Validator {
   const Schema& schema_;
   QueryErrors errors_{errors_max};
   FieldConflicts conflicts_{document_, errors_};
-  const Operation* operation_ = nullptr;       // Null in fragments that are checked for themselves.
+  const Operation* operation_ = nullptr;       // Null while a fragment is checked on its own.
   std::set<std::string_view> used_variables_;  // Variables that the operation uses.
   // Fragments that the operation or fragment has visited.
   std::set<std::string_view> visited_fragments_;

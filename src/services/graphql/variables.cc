@@ -33,7 +33,7 @@ bool fits_scalar(const JsonValue& value, std::string_view scalar) {
   return scalar != "Boolean" || value.kind() == JsonKind::boolean;
 }
 
-// Says what is wrong; "" if nothing is. `path` leads there.
+// Returns why the value doesn't fit the type, or "". `path` then points to the wrong part.
 std::string misfit_of(const JsonValue& value, const TypeReference& type, const Schema& schema,
                       std::string& path) {
   if (value.is_null()) return type.is_required ? "cannot be null" : "";

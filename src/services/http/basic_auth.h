@@ -16,7 +16,7 @@ bool equal_in_constant_time(std::string_view given, std::string_view wanted);
 struct HttpAuth {
   std::string username;
   std::string password;
-  bool allows_empty_password = false;  // Otherwise, an empty one lets nobody in.
+  bool allows_empty_password = false;  // If false, an empty password lets nobody in.
   // The paths that need credentials: those that begin with one of `paths`, or all others.
   std::vector<std::string> paths;
   bool authenticate_matching_paths = false;

@@ -54,7 +54,7 @@ class ComponentHttp {
   // ("/metrics"). From any thread.
   [[nodiscard]] virtual Registration serve(std::string global_id, net::Handler handler) = 0;
 
-  // Asks the server in-process. `request.path` and `request.query` say for what.
+  // Calls the server in-process, for the path and the query of `request`.
   virtual Task<net::ServerResponse> call(net::ServerRequest request) = 0;
 };
 

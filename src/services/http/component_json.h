@@ -12,7 +12,7 @@ namespace alloy {
 
 // Returns one component as a JSON object, with the fields in the order of the real API.
 LazyJson component_json(ComponentInfo component);
-// Appends an array of them.
+// Appends the components as a JSON array.
 void append_components_json(std::string& out, std::span<const ComponentInfo> components);
 
 // RFC 3339 with nanoseconds in the local zone, without trailing zeros. A time that was never set is

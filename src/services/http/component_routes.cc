@@ -33,7 +33,7 @@ ComponentHttp::Registration ComponentRoutes::add(std::string global_id, net::Han
 Task<net::ServerResponse> ComponentRoutes::handle(net::ServerRequest request,
                                                   const ComponentDirectory* directory) const {
   const std::string path = request.path.substr(prefix.size());
-  // Each search reads all components, so they only begin where an id may end.
+  // Each search reads all components, so only prefixes that can be an id are tried.
   constexpr ptrdiff_t searches_max = 64;
   ptrdiff_t slashes = std::ranges::count(path, '/');
   for (size_t end = path.size(); end != std::string::npos;

@@ -25,7 +25,7 @@ class ComponentRoutes {
                                    const ComponentDirectory* directory) const;
 
  private:
-  // Shared with the registrations, which may outlive this.
+  // The table is shared with the registrations, which may outlive this object.
   struct Table {
     Mutex mutex;
     std::map<std::string, std::shared_ptr<const net::Handler>, std::less<>> handlers

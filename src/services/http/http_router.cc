@@ -18,7 +18,7 @@ net::ServerResponse redirect_to(std::string path, std::string_view query) {
   return response;
 }
 
-// Many handlers make their whole answer during the call. A page may copy what the program holds.
+// Handlers often build their whole answer at once, and may copy all data that the program holds.
 Task<net::ServerResponse> begin_answer(const net::Handler& handler, net::ServerRequest request) {
   constexpr uint64_t handler_bytes_base = uint64_t{1} << 30;
   auto answer = under_ceiling(handler_bytes_base + resident_bytes(),

@@ -43,7 +43,7 @@ class HttpRouter {
   struct Route {
     std::string path;
     bool is_prefix;
-    std::vector<std::string> methods;  // Empty: any.
+    std::vector<std::string> methods;  // Empty allows any method.
     net::Handler handler;
     Links links;
 
@@ -60,7 +60,7 @@ class HttpRouter {
 // The path without doubled slashes, "." and ".."; a slash at the end stays.
 std::string clean_path(std::string_view path);
 
-// An answer that is there already, for handlers.
+// Wraps a finished response in a task, for handlers.
 Task<net::ServerResponse> ready(net::ServerResponse response);
 // The answer Go's http.NotFound gives.
 net::ServerResponse page_not_found();

@@ -46,10 +46,9 @@ ServerResponse not_ready() {
   return plain_text(503, "Alloy is not ready.\nThe configuration is still being loaded.\n");
 }
 
-// Names the kinds of unhealthy components of the root module, as often as they occur. Probes
-// restart the program on this answer, which helps against no outage of a server, so these count
-// only with `?all`. So do the components in modules and those that have given up, which Grafana
-// Alloy leaves out.
+// Lists the types of the root module's unhealthy components, with repeats. Probes restart the
+// program on failure, which can't fix a server's outage, so such failures only count with `?all`.
+// So do components in modules and those that have given up, which Grafana Alloy leaves out.
 ServerResponse health(const ComponentDirectory* directory, const ServerRequest& request) {
   std::vector<std::string> unhealthy;
   if (directory != nullptr && !query_parameter(request.query, "all")) {
@@ -110,7 +109,7 @@ Task<ServerResponse> streamed_while(std::function<bool()> is_allowed,
   co_return response;
 }
 
-// Every route of our own API counts as that of the components, so a new one can't be forgotten.
+// All routes of our own API are guarded like the components API, so none can be forgotten.
 std::string counterpart_of(const std::string& path, const std::string& base) {
   if (path == base + "/api/v1/configuration/reload") return "/-/reload";
   const bool is_ours = path.starts_with(base + "/api/v1/") || path.starts_with(base + "/graphql");
@@ -395,7 +394,7 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const auto is_shut = [this, is_kept = contains(kept_routes, std::string_view(request.path))] {
     return state_->takes_only_reloads && !is_kept;
   };
-  const bool was_shut = is_shut();  // It is read first, because set_auth() clears it last.
+  const bool was_shut = is_shut();  // Read before `auth`: set_auth() clears it last.
   const auto auth = state_->current_auth();
   // The other nodes are not the user's clients, and have no credentials to send.
   const bool is_cluster = request.path.starts_with(cluster::transport_path);
@@ -417,7 +416,7 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
       state_->serve_restated(std::move(request)));
 }
 
-// What components serve is data, and stays as it is.
+// Only API responses pass through `restate`. Data that components serve stays unchanged.
 Task<ServerResponse> HttpService::State::serve_restated(ServerRequest request) const {
   const bool is_restated =
       options.restate && !request.path.starts_with("/api/v0/component/") &&

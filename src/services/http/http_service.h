@@ -52,7 +52,7 @@ struct HttpServiceOptions {
   std::optional<SupportBundleParts> support_bundle;
   std::string version;
   graphql::ApiOptions graphql = {};
-  std::span<const pages::PageFile> page_files;  // None: the build had no Node.js.
+  std::span<const pages::PageFile> page_files;  // Empty if built without Node.js.
   pages::RecentLog* recent_log = nullptr;       // The program's log, for the pages.
   ScrapedTargets* scraped_targets = nullptr;
   MemoryBudget* memory = nullptr;
@@ -87,7 +87,7 @@ class HttpService final : public ComponentHttp {
   enum class NodeTrust : unsigned char { none, as_clients };
   void set_node_trust(NodeTrust trust);
 
-  // From when on components can be asked for. They must outlive the service's last request.
+  // Makes the components available to requests. They must outlive the service's last request.
   void set_components(const ComponentDirectory& directory, const ComponentDirectory& remote);
   // Until this is called only /-/ready is answered: the configuration has not yet said who may ask
   // for more.

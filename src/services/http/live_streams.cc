@@ -36,12 +36,12 @@ const ComponentDirectory* directory_of(const LiveStreams& streams, std::string_v
 struct Records {
   struct Piece {
     std::string text;
-    std::list<MemoryAllowance::Share> shares;  // Each record has one until it has been written.
+    std::list<MemoryAllowance::Share> shares;  // Each record's memory, held until it is written.
   };
 
   explicit Records(std::shared_ptr<MemoryAllowance> of_all) : allowance(std::move(of_all)) {}
 
-  const std::shared_ptr<MemoryAllowance> allowance;  // All streams share it.
+  const std::shared_ptr<MemoryAllowance> allowance;  // Shared by all streams.
   Mutex mutex;
   Piece piece GUARDED_BY(mutex);
   std::minstd_rand random GUARDED_BY(mutex){std::random_device()()};
@@ -124,7 +124,7 @@ struct Flows {
     flow.targets.insert(data.targets.begin(), data.targets.end());
   }
 
-  // The JSON of a window, which is over.
+  // Returns the JSON of the time window that has just ended, and resets the counts.
   std::string take(Duration window) {
     MutexLock lock(mutex);
     const double seconds = std::chrono::duration<double>(window).count();

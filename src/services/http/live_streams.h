@@ -16,7 +16,7 @@ struct LiveStreams {
   std::function<const ComponentDirectory*()> components;
   // The components of the remote configuration, whose ids begin with "remotecfg".
   std::function<const ComponentDirectory*()> remote_components;
-  // Ends every stream: they would hold up the server's end otherwise, which waits for its answers.
+  // Ends all streams at shutdown, since the server waits for open responses.
   StopToken closing;
 
   // Adds debug/<id>, graph and graph/<module> below `api`, which ends with a slash.

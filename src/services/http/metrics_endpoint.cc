@@ -28,7 +28,7 @@ constexpr size_t body_size_max = 1 << 20;
 
 constexpr std::string_view text_version = "0.0.4";
 
-// Components limit what senders can make them show. This holds for all of them together.
+// Each component limits the metrics that senders can add. This sink limits their total.
 class BoundedSink final : public MetricSink {
  public:
   // `text_bytes` is what `out` needs for each name and label besides its characters.
@@ -93,7 +93,7 @@ std::vector<MediaRange> media_ranges(std::string_view accept) {
   return ranges;
 }
 
-// Nothing if none of ours is meant.
+// Returns nothing if the media range matches none of the supported formats.
 std::optional<MetricsFormat> format_of(const MediaRange& range, OpenMetrics open_metrics) {
   const std::string_view version = range.parameter("version");
   if (range.type == "application/vnd.google.protobuf") {
@@ -112,7 +112,7 @@ std::optional<MetricsFormat> format_of(const MediaRange& range, OpenMetrics open
 }  // namespace
 
 AcceptedMetricsFormat accepted_metrics_format(std::string_view accept, OpenMetrics open_metrics) {
-  // This only names the escaping. A page with other than plain names has to apply it by itself.
+  // This only declares the escaping. A page with special characters in names must apply it itself.
   std::string_view escaping = "underscores";
   std::string_view version = text_version;
   MetricsFormat chosen = MetricsFormat::text;

@@ -22,7 +22,7 @@ struct Metric {
   double value = 0;
   double sum = 0;
   double count = 0;
-  std::vector<std::pair<double, double>> steps;  // Bound or quantile, and its value.
+  std::vector<std::pair<double, double>> steps;  // Bucket bounds or quantiles, with values.
 };
 
 MetricLabels without(const MetricLabels& labels, std::string_view name, double& bound) {
@@ -106,7 +106,7 @@ unsigned type_number(MetricType type) {
     case MetricType::histogram:
       return 4;
   }
-  return 3;  // Untyped.
+  return 3;  // The metric type UNTYPED.
 }
 
 }  // namespace

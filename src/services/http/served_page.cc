@@ -60,7 +60,7 @@ net::ServerResponse answer_in_pieces(std::string content_type, NextPiece next, s
     else
       response.body += *piece;
   }
-  // A piece and the state of its compression are kept too.
+  // Sending also needs memory for one piece and for the state of the compressor.
   constexpr size_t sending_bytes = 2 << 20;
   response.headers.set(net::kept_bytes_header, std::to_string(kept_bytes + sending_bytes));
   response.stream = [first = std::exchange(response.body, {}),

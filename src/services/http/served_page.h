@@ -1,4 +1,5 @@
-// Pages whose size others decide: they ask for the memory that they keep, and leave in pieces.
+// Serves pages whose size depends on outside data: they reserve their memory and are sent in
+// pieces.
 #pragma once
 
 #include <atomic>
@@ -10,8 +11,8 @@
 
 namespace alloy {
 
-// Counts what one page keeps. As much again stays promised to it until it is destroyed, because
-// texts are copied when they grow. It is thread-safe.
+// Counts the memory of one page. As much again stays reserved until it is destroyed, because
+// strings are copied when they grow. It is thread-safe.
 class PageMemory {
  public:
   // `memory` is null where the program's limit is unknown.
@@ -20,7 +21,7 @@ class PageMemory {
   PageMemory(const PageMemory&) = delete;
   PageMemory& operator=(const PageMemory&) = delete;
 
-  // Once it has returned false, it always does.
+  // Takes memory for the page. After one refusal, all further calls return false.
   bool take(size_t bytes);
   // Asks for memory that is only needed for a moment, and is no part of the page.
   bool promise(size_t bytes);
@@ -31,7 +32,7 @@ class PageMemory {
 
  private:
   static constexpr size_t page_bytes_max = size_t{512} << 20;
-  // The first step is free, so that the usual pages can tell of an overload.
+  // The first 2 MiB need no permission, so that normal pages can still report an overload.
   static constexpr size_t step_bytes = 2 << 20;
 
   MemoryBudget* const memory_;

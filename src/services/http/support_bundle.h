@@ -13,9 +13,9 @@ namespace alloy {
 // The sources of the archive's parts.
 struct SupportBundleParts {
   std::string version;
-  std::function<std::string()> components;  // JSON
-  std::function<std::string()> peers;       // JSON
-  std::function<std::string()> metrics;     // Exposition text
+  std::function<std::string()> components;  // Returns the components as JSON.
+  std::function<std::string()> peers;       // Returns the peers as JSON.
+  std::function<std::string()> metrics;     // Returns the metrics as exposition text.
   std::function<std::string()> runtime_flags;
   // Names (below "sources/") and texts of the configuration's files, without their secrets.
   std::function<std::vector<std::pair<std::string, std::string>>()> sources;

@@ -12,7 +12,7 @@ namespace {
 using net::ServerRequest;
 using net::ServerResponse;
 
-// The real API's JSON goes out under the type that Go guesses for it.
+// The JSON has the content type that Go would guess for it, as in Grafana Alloy.
 ServerResponse json_response(std::string body) {
   ServerResponse response = plain_text(200, std::move(body));
   response.compress = true;
@@ -45,7 +45,7 @@ ServerResponse detail(const ComponentDirectory* directory, std::string_view glob
 
 using Directory = std::function<const ComponentDirectory*()>;
 
-// Errors vary as well, as far as caches may know.
+// Error responses get the Vary header for caches too.
 Task<ServerResponse> answer(ServerResponse response) {
   response.headers.set("Vary", "Accept-Encoding");
   co_return response;

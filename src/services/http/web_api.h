@@ -18,7 +18,7 @@ struct Peer {
   bool is_self = false;
   std::string state;  // "viewer", "participant" or "terminating".
   double share = 0;   // The share of the cluster's work, from 0 to 1.
-  // It has said lately that it runs another configuration than we do.
+  // The peer has lately reported a configuration that differs from this node's.
   bool has_other_configuration = false;
 };
 
@@ -27,7 +27,7 @@ std::string components_json(const ComponentDirectory* directory);
 std::string peers_json(const std::vector<Peer>& peers);
 
 struct WebApi {
-  // Null as long as there are none.
+  // Returns null until there are components.
   std::function<const ComponentDirectory*()> components;
   // The components of the remote configuration. Their ids begin with "remotecfg/", which can be
   // omitted for components outside modules.

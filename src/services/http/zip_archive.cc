@@ -11,7 +11,7 @@ namespace {
 constexpr uint32_t file_mark = 0x04034b50;
 constexpr uint32_t directory_mark = 0x02014b50;
 constexpr uint32_t end_mark = 0x06054b50;
-constexpr uint32_t version_needed = 20;  // Deflate.
+constexpr uint32_t version_needed = 20;  // Zip version 2.0, which Deflate needs.
 constexpr uint32_t utf8_names = 1 << 11;
 constexpr uint32_t deflated = 8;
 
@@ -48,7 +48,7 @@ void ZipArchive::put_common(const Entry& entry) {
   put32(entry.packed_bytes);
   put32(entry.bytes);
   put16(static_cast<uint32_t>(entry.path.size()));
-  put16(0);  // No extra fields.
+  put16(0);  // The length of the extra field.
 }
 
 void ZipArchive::add(std::string path, std::string_view content) {
@@ -73,21 +73,21 @@ std::string ZipArchive::finish() && {
     put32(directory_mark);
     put16(version_needed);
     put_common(entry);
-    put16(0);  // No comment,
-    put16(0);  // on the first disk,
-    put16(0);  // no attributes inside
-    put32(0);  // or outside.
+    put16(0);  // The length of the file comment.
+    put16(0);  // The number of the disk on which the file starts.
+    put16(0);  // The internal file attributes.
+    put32(0);  // The external file attributes.
     put32(entry.offset);
     out_ += entry.path;
   }
   const auto directory_bytes = static_cast<uint32_t>(out_.size()) - directory_at;
   put32(end_mark);
-  put32(0);  // One disk.
+  put32(0);  // Both disk numbers are 0, since the archive isn't split.
   put16(static_cast<uint32_t>(entries_.size()));
   put16(static_cast<uint32_t>(entries_.size()));
   put32(directory_bytes);
   put32(directory_at);
-  put16(0);  // No comment.
+  put16(0);  // The length of the archive comment.
   return std::move(out_);
 }
 

@@ -12,7 +12,7 @@ namespace alloy {
 
 class ZipArchive {
  public:
-  // `modified` is what all files say about their age, in UTC.
+  // `modified` is the modification time of all files, in UTC.
   explicit ZipArchive(WallTime modified);
 
   void add(std::string path, std::string_view content);

@@ -21,7 +21,7 @@ constexpr size_t search_bytes_max = 2 << 10;
 
 Result<std::string> next_piece_of(JsonWriter& json, const StopToken& stop) {
   if (stop.stop_requested()) return fail("the request was stopped");
-  // Only the first pieces are made under the ceiling of the request.
+  // The request's memory ceiling only covers the first pieces, so each piece gets its own.
   TRY(std::string piece, under_ceiling(4 * JsonWriter::bytes_max, [&] { return json.take(); }));
   if (piece.size() <= JsonWriter::bytes_max) return piece;
   return fail("the answer, or one item of it, would have more than 128 MiB");

@@ -13,29 +13,29 @@
 
 namespace alloy::pages {
 
-// The parts that are written later leave in pieces, as fast as the client reads and until `stop`.
+// Deferred parts of the JSON are sent in pieces, as fast as the client reads and until `stop`.
 net::ServerResponse json_answer(JsonWriter& json, const StopToken& stop = {});
-// {"error": "…"}
+// Returns a response with the body {"error": "…"}.
 net::ServerResponse error_answer(int status, std::string_view message);
-// An answer that is there already, for a handler.
+// Wraps a finished response in a task, for handlers.
 Task<net::ServerResponse> ready(net::ServerResponse response);
 
-// A whole number among the parameters of a URL. The error names it; missing, it is the fallback, or
-// an error without one.
+// Reads an integer parameter of a URL. Errors name it. If it is missing, the result is the
+// fallback, or an error if there is none.
 Result<uint64_t> number_parameter(std::string_view query, std::string_view name,
                                   std::optional<uint64_t> fallback = {}, int base = 10);
 
-// {"job": "shop", …}
+// Writes the labels as an object: {"job": "shop", …}.
 void write_labels(JsonWriter& json, const LabelSet& labels);
 
 // The requested part of a list: ?q=words&offset=100&limit=100.
 struct ListQuery {
-  std::string words;  // All of them have to occur, in any case of letters.
+  std::string words;  // An item must contain all these words, ignoring case.
   size_t offset = 0;
   size_t limit = 100;
-  // It changes the answer before it is shown. A search mustn't tell what it hides.
+  // Rewrites the answer before it is shown. A search must not reveal the text that this hides.
   std::function<std::string(std::string)> restate = nullptr;
-  // It ends the list early, so json_answer() needs it too.
+  // A stop cuts the list short, so json_answer() must get the same token.
   StopToken stop = {};
 
   // Errors name the parameter.

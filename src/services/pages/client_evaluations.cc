@@ -26,9 +26,9 @@ EvaluationLimits within_memory_limit(EvaluationLimits limits) {
   return limits;
 }
 
-// A budget grows with its text, and doesn't see the syntax tree or the answer. What a growing list
-// has freed stays resident for a while, so the work may hold only half of the limit. That is twice
-// the budget, which should be met first, since its refusal names the place.
+// The evaluation budget grows with the text, and doesn't count the syntax tree or the answer. Freed
+// memory stays resident for a while, so a request may hold only half of the limit. That is twice
+// the budget, which should run out first, since its error names the position.
 uint64_t room_for_request() {
   constexpr uint64_t bytes_min = 32 << 20;
   const uint64_t limit = program_memory_limit();
@@ -99,8 +99,8 @@ struct PageRoute {
 
 Task<net::ServerResponse> show_page(std::shared_ptr<const PageRoute> route,
                                     net::ServerRequest request) {
-  // Some clients close their side once they have asked. They look as if they had left, and only
-  // a crowd or long work is worth that mistake.
+  // A client that half-closes its connection after the request looks as if it had left. So requests
+  // are only cancelled for that if others are waiting or the work takes long.
   const Duration watch_delay = route->waiting++ > 0 ? 0s : 2s;
   const auto work = [&](const StopToken& stop) {
     --route->waiting;

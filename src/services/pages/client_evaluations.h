@@ -12,7 +12,7 @@
 
 namespace alloy::pages {
 
-// For a few blocks or a selector.
+// The limits for evaluating a few blocks or a selector.
 inline constexpr EvaluationLimits snippet_limits = {.steps = 1'000'000, .bytes = 16 << 20};
 
 // Runs `work` on `turns`, a strand for blocking work, under a ceiling of memory. Its stop is
@@ -32,16 +32,16 @@ struct ClientEvaluations {
     EvaluationLimits limits;
     Duration time_max{};
     size_t body_bytes_max = 0;
-    // Otherwise a result is replaced by the refusal if the budget is spent.
+    // If false, the budget's error replaces the result once the budget is spent.
     bool reports_refusal = false;
   };
   struct Text {
-    std::string_view path;  // The request owns all three.
+    std::string_view path;  // The request owns the path, query and body.
     std::string_view query;
     std::string_view body;
-    const StopToken& stop;  // It is that of the budget.
+    const StopToken& stop;  // The stop token of the evaluation budget.
   };
-  // It may block. Its budget is also that of the thread.
+  // The function may block. `budget` is also installed as the thread's budget.
   using Work = std::function<Result<net::ServerResponse>(Text text, EvaluationBudget& budget)>;
 
   // The requests to one handler take turns, so that its limits also hold for many clients together.

@@ -28,8 +28,8 @@ TargetList targets_in(const Value& values, std::string_view name) {
 // A component that finds targets, or changes the labels of those that others have found.
 struct Finder {
   std::string id;
-  TargetList targets;         // Before its rules, if it has any.
-  RelabelRulesPointer rules;  // Null: it only finds.
+  TargetList targets;         // The targets before any relabelling.
+  RelabelRulesPointer rules;  // Null if the component doesn't relabel.
   RelabelTrace trace;
 };
 using FinderPointer = std::shared_ptr<const Finder>;
@@ -67,7 +67,7 @@ std::vector<FinderPointer> find_finders(const DiscoveryApi& api, std::string_vie
 struct Found {
   FinderPointer finder;
   size_t index;
-  std::optional<size_t> rule = {};  // The rule that dropped it.
+  std::optional<size_t> rule = {};  // The rule that dropped the target.
 
   std::optional<size_t> follow_rules(LabelBuilder& builder) const {
     builder.reset(finder->targets[index].labels());

@@ -19,7 +19,7 @@ std::string_view name_of(Signal signal);
 enum class Part : unsigned char {
   in,
   out,
-  waiting,   // In a queue, right now.
+  waiting,   // The items that are in a queue right now.
   lost,      // Dropped although it was needed.
   left_out,  // Dropped by the configuration.
   refused,   // Not taken; the sender still has it.
@@ -29,8 +29,8 @@ enum class Part : unsigned char {
 struct Flow {
   Signal signal = Signal::metrics;
   Part part = Part::in;
-  std::string reason;  // The reason why it was lost, left out or refused.
-  double total = 0;    // Since the component began; of `waiting`: now.
+  std::string reason;  // Why the data was lost, left out or refused.
+  double total = 0;    // The count since the start; the current value for `waiting`.
 
   bool is_same(const Flow& other) const {
     return signal == other.signal && part == other.part && reason == other.reason;
@@ -43,7 +43,7 @@ using FlowsByComponent = std::map<std::string, std::vector<Flow>, std::less<>>;
 // Takes every metric of the components and keeps what flows.
 class FlowSink final : public MetricSink {
  public:
-  // Decides about flows in which nothing has been counted.
+  // Says whether flows with a count of zero are included.
   enum class Zeros : unsigned char { skipped, kept };
 
   explicit FlowSink(Zeros zeros = Zeros::skipped) : zeros_(zeros) {}

@@ -11,7 +11,7 @@ namespace {
 
 using Rates = std::array<double, signals_count>;
 
-// Says how much leaves each component, once asked for.
+// Computes on demand how much data leaves each component.
 class Outflows {
  public:
   explicit Outflows(const std::vector<FlowEdge>& edges) {
@@ -118,7 +118,7 @@ size_t keep_around(FlowGraph& graph, std::string_view id, size_t nodes_max) {
           is_forward ? std::pair(edge.from, edge.to) : std::pair(edge.to, edge.from);
       next[from].push_back(to);
     }
-    std::vector<const ComponentState*> found = {*start};  // The nearest first.
+    std::vector<const ComponentState*> found = {*start};  // Ordered by distance from the start.
     std::unordered_set<const ComponentState*> seen = {*start};
     for (size_t i = 0; i < found.size(); ++i)
       for (const ComponentState* other : next[found[i]])

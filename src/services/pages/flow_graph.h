@@ -15,10 +15,10 @@ namespace alloy::pages {
 struct FlowEdge {
   const ComponentState* from = nullptr;
   const ComponentState* to = nullptr;
-  // Data goes this way; otherwise one only refers to the other, as to the inside of a module.
+  // True if data flows along the edge, false for a mere reference, such as into a module.
   bool is_flow = true;
-  // A second, by signal. What the sender counts; where it counts nothing, what came to it without
-  // what it has dropped.
+  // Items per second, by signal, as the sender counts them. If it has no counter, this is its input
+  // minus what it dropped.
   std::array<double, signals_count> rates{};
 };
 

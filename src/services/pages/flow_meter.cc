@@ -35,7 +35,7 @@ RatesByComponent FlowMeter::measure() {
   return rates;
 }
 
-// Empties the steps that have begun since.
+// Advances to `step`, and clears the history steps that have begun since the last call.
 void FlowMeter::go_to(int64_t step) {
   const int64_t first = std::max(step_ + 1, step - static_cast<int64_t>(history_steps) + 1);
   for (int64_t next = first; next <= step; ++next)

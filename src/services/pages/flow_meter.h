@@ -27,8 +27,8 @@ struct FlowRate {
   Signal signal = Signal::metrics;
   Part part = Part::in;
   std::string reason;
-  double rate = 0;   // Over the last two minutes; of `waiting`: how much waits now.
-  double total = 0;  // Since the component began.
+  double rate = 0;   // Two-minute average; the current value for `waiting`.
+  double total = 0;  // The count since the component started.
   History history{};
 };
 
@@ -39,15 +39,15 @@ class FlowMeter {
   // `collect` passes on the metrics of all components.
   FlowMeter(Clock& clock, std::function<void(MetricSink&)> collect);
 
-  // Reads the counters, which keeps the history going. From any thread, as the next.
+  // Reads the counters to update the history. Thread-safe, like measure().
   void count();
-  // Reads them and says what flows.
+  // Reads the counters and returns each component's rates.
   RatesByComponent measure();
 
  private:
   struct Meter {
     Flow flow;
-    History counted{};  // In a ring: step number modulo its size.
+    History counted{};  // A ring buffer, indexed by step number.
   };
 
   void take(FlowsByComponent flows) REQUIRES(mutex_);
@@ -59,8 +59,8 @@ class FlowMeter {
   const std::function<void(MetricSink&)> collect_;
   const SteadyTime started_;
   Mutex mutex_;
-  int64_t step_ GUARDED_BY(mutex_) = 0;      // The present one, since `started_`.
-  Duration last_read_ GUARDED_BY(mutex_){};  // Since `started_`.
+  int64_t step_ GUARDED_BY(mutex_) = 0;      // The current step, counted from `started_`.
+  Duration last_read_ GUARDED_BY(mutex_){};  // Measured from `started_`.
   std::map<std::string, std::vector<Meter>, std::less<>> meters_ GUARDED_BY(mutex_);
 };
 

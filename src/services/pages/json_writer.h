@@ -13,7 +13,7 @@ namespace alloy::pages {
 
 class JsonWriter {
  public:
-  // While it holds more than this it takes no more texts, and json_answer() fails.
+  // Above this size the writer accepts no more text, and json_answer() fails.
   static constexpr size_t bytes_max = 128 << 20;
 
   JsonWriter& open(char bracket);
@@ -26,7 +26,7 @@ class JsonWriter {
   JsonWriter& flag(bool value);
   // Appends text that is already JSON.
   JsonWriter& raw(std::string_view json);
-  // The same without a comma, for the parts of one value. It must not cut a string.
+  // Like raw(), but adds no comma, for the parts of one value. A part must not split a string.
   JsonWriter& raw_part(std::string_view json);
 
   // Leaves values to be written while the answer is read. `write` is called until it returns false,
@@ -40,7 +40,7 @@ class JsonWriter {
   std::string take();
 
  private:
-  // The text comes before what is written later.
+  // A finished text, followed by the output that `write` produces later.
   struct Part {
     std::string text;
     WriteMore write;
@@ -48,7 +48,7 @@ class JsonWriter {
   };
 
   std::list<Part> parts_;
-  std::string out_;  // It comes behind the parts.
+  std::string out_;  // The text that follows `parts_`.
   bool follows_value_ = false;
   size_t kept_bytes_ = 0;
 };

@@ -16,7 +16,7 @@ using net::ServerResponse;
 // The document contains this mark where the prefix has to be inserted.
 constexpr std::string_view base_mark = "{{base}}";
 
-// Nothing from elsewhere, no script or style inside the document, no frame around it.
+// Forbids other origins, inline scripts and styles, and embedding in a frame.
 constexpr std::string_view policy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
     "connect-src 'self'; base-uri 'self'; form-action 'none'; frame-ancestors 'none'";

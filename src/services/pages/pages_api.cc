@@ -27,8 +27,8 @@ constexpr Duration event_interval = 2s;
 constexpr size_t concerns_max = 8;
 constexpr size_t causes_max = 8;
 constexpr size_t list_items_max = 100;  // The limit for lists in a component's values.
-constexpr size_t nodes_max = 400;       // Of a graph that anybody can make sense of,
-constexpr size_t side_nodes_max = 100;  // and of what is before or after one component.
+constexpr size_t nodes_max = 400;       // The most nodes that a readable graph can have.
+constexpr size_t side_nodes_max = 100;  // The most nodes before or after one component.
 
 constexpr std::array parts = {std::pair{Part::in, std::string_view("in")},
                               std::pair{Part::out, std::string_view("out")},
@@ -65,7 +65,7 @@ struct SignalSum {
   void add_flow(const FlowRate& flow, bool is_brought, bool is_taken);
 };
 
-// `is_brought`: into the program by a source; `is_taken`: out of it by a destination.
+// `is_brought`: a source brought the data in. `is_taken`: a destination sent it out.
 void SignalSum::add_flow(const FlowRate& flow, bool is_brought, bool is_taken) {
   is_used = true;
   if (flow.part == Part::lost) {
@@ -237,7 +237,7 @@ void write_ids(JsonWriter& json, std::string_view name, const ComponentInfo& inf
   json.close(']');
 }
 
-// Long lists are cut. Alloy's own API shows passwords within URLs; who looks at pages needs none.
+// Long lists are cut. Passwords in URLs are hidden, although Grafana Alloy's API shows them.
 void write_shown_values(JsonWriter& json, LazyJson values) {
   const size_t kept_bytes = values.written_bytes();
   auto write = [rest = ShortenedJson(std::move(values), list_items_max)](JsonWriter& out) mutable {

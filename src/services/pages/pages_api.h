@@ -14,16 +14,16 @@ struct PagesApi {
   std::string version;
   WallTime started{};
   ProgramWatch& watch;
-  RecentLog* log = nullptr;  // May be missing.
+  RecentLog* log = nullptr;  // The log may be null.
   std::function<const ComponentDirectory*(std::string_view id)> directory_of;
   std::function<std::vector<Peer>()> peers;
   bool is_clustered = false;
-  const Cluster* cluster = nullptr;        // May be missing.
-  std::function<std::string()> last_load;  // Its outcome as JSON; may be missing.
+  const Cluster* cluster = nullptr;        // The cluster may be null.
+  std::function<std::string()> last_load;  // Returns the last load's result as JSON; optional.
   Clock& clock;
-  // Ends every stream: they would hold up the server's end otherwise, which waits for its answers.
+  // Ends all streams at shutdown, since the server waits for open responses.
   StopToken closing;
-  std::function<std::string(std::string)> restate = nullptr;  // See ListQuery.
+  std::function<std::string(std::string)> restate = nullptr;  // See ListQuery::restate.
 
   // Adds the routes below `api`, which ends with a slash.
   void add_routes(HttpRouter& router, const std::string& api,

@@ -16,11 +16,11 @@ class RecentLog;
 // The functions are called from any thread.
 struct ProgramSources {
   Clock& clock;
-  std::function<const ComponentDirectory*()> components;         // Null as long as there are none.
-  std::function<const ComponentDirectory*()> remote_components;  // Those of remotecfg.
-  RecentLog* log = nullptr;                                      // May be missing, as
-  const ScrapedTargets* targets = nullptr;                       // this.
-  const Cluster* cluster = nullptr;                              // Null: it works alone.
+  std::function<const ComponentDirectory*()> components;         // Null until components exist.
+  std::function<const ComponentDirectory*()> remote_components;  // The components of remotecfg.
+  RecentLog* log = nullptr;                                      // The log may be null.
+  const ScrapedTargets* targets = nullptr;                       // The targets may be null.
+  const Cluster* cluster = nullptr;                              // Null without clustering.
 
   // Returns the directory that contains the component with this global id.
   const ComponentDirectory* directory_of(std::string_view id) const {

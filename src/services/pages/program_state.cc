@@ -41,7 +41,7 @@ std::string_view items_of(Signal signal) {
   return names[static_cast<size_t>(signal)];
 }
 
-// "queue_is_full" as words.
+// Turns a reason such as "queue_is_full" into separate words.
 std::string spoken(std::string reason) {
   std::ranges::replace(reason, '_', ' ');
   return reason;

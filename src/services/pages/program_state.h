@@ -24,21 +24,21 @@ std::string_view name_of(Concern concern);
 
 struct ComponentState {
   ComponentInfo info;
-  std::string id;  // The global one.
+  std::string id;  // The component's global id.
   std::vector<FlowRate> flows;
   std::optional<LogLine> problem;  // The last warning or error it logged.
   TargetCounts targets;            // The targets that it scrapes.
-  bool finds_nothing = false;      // It looks for targets or files, and has none.
+  bool finds_nothing = false;      // The component looks for targets or files, but has none.
   Concern concern = Concern::none;
   std::string why;  // One sentence about the concern.
 
-  // A second, of all signals.
+  // Returns the items per second, summed over all signals.
   double rate(Part part) const;
 };
 
 struct ProgramState {
   WallTime time{};
-  std::vector<ComponentState> components;  // The worst first, then by id.
+  std::vector<ComponentState> components;  // Sorted worst first, then by id.
 
   size_t count(Concern concern) const;
 };

@@ -1,5 +1,5 @@
-// The last lines of the program's log, by component: what somebody wants to read who asks why a
-// component does not do what it should. Bounded in lines and bytes.
+// Keeps the last lines of the program's log by component, to help find out why one misbehaves. The
+// number of lines and bytes is limited.
 #pragma once
 
 #include <deque>
@@ -16,13 +16,13 @@ namespace alloy::pages {
 struct LogLine {
   WallTime time{};
   LogLevel level = LogLevel::info;
-  std::string component;  // Its global id; empty: of none.
-  std::string text;       // As it was written, shortened.
+  std::string component;  // The global id; empty if no component logged the line.
+  std::string text;       // The line as it was logged, but shortened.
 };
 
 class RecentLog {
  public:
-  // Follows the sink as long as it lives.
+  // Records the sink's lines for as long as this object lives.
   explicit RecentLog(LogSink& sink);
 
   // The last lines of a component, oldest first.
@@ -43,7 +43,7 @@ class RecentLog {
 std::string log_field(std::string_view line, std::string_view name);
 // The error that a line tells of; without one its message.
 std::string cause_in(std::string_view line);
-// The message, and the error behind it.
+// Returns the line's message, followed by its error.
 std::string summary_of(std::string_view line);
 
 }  // namespace alloy::pages

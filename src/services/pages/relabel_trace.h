@@ -12,7 +12,7 @@ namespace alloy::pages {
 
 struct RuleStep {
   bool is_dropped = false;
-  LabelSet labels;  // Afterwards.
+  LabelSet labels;  // The labels after the rule.
 };
 
 class RelabelTrace {
@@ -25,7 +25,7 @@ class RelabelTrace {
   RuleStep step(size_t rule, const LabelSet& labels) const;
 
  private:
-  std::vector<RelabelRulesPointer> rules_;  // Each by itself.
+  std::vector<RelabelRulesPointer> rules_;  // Each element holds a single rule.
   LabelNameRules names_;
 };
 

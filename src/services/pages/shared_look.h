@@ -1,4 +1,4 @@
-// Something that takes time to find out, and that many look at.
+// Caches a result that is expensive to compute and that many viewers ask for.
 #pragma once
 
 #include <algorithm>
@@ -11,8 +11,8 @@
 
 namespace alloy::pages {
 
-// All who look within a second or more share what was found: longer if it takes long to find out,
-// so that looking takes no more than a hundredth of a core. From any thread.
+// Callers share a result for at least a second, and longer if it is slow to compute, so that
+// computing takes at most 1 % of a core. Thread-safe.
 template <class Found>
 class SharedLook {
  public:
@@ -29,7 +29,7 @@ class SharedLook {
     return last_;
   }
 
-  // Frees what is no longer good: nobody may ever look again.
+  // Frees a stale result, since nobody may ever ask again.
   void tidy() {
     const MutexLock lock(mutex_);
     if (clock_.steady() >= stale_at_) last_ = nullptr;
@@ -37,7 +37,7 @@ class SharedLook {
 
  private:
   static constexpr Duration fresh_min = std::chrono::seconds(1);
-  // It may also have taken long because the machine was busy, and old news mislead.
+  // The cache time is capped: the machine may only have been busy, and stale results mislead.
   static constexpr Duration fresh_max = std::chrono::seconds(10);
   static constexpr int rest_factor = 100;
 

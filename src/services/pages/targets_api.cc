@@ -139,7 +139,7 @@ Task<ServerResponse> fetch_answer(std::shared_ptr<const TargetsApi> api, StopTok
   const std::string component = query_parameter(request.query, "component").value_or("");
   const auto key = number_parameter(request.query, "target", {}, 16);
   if (!key) co_return error_answer(400, "target must be one of those that /targets lists");
-  // Only what is being scraped is ever called: the address is the source's own.
+  // The address comes from the scraper, so clients can only fetch targets that are being scraped.
   FetchTarget fetch;
   api->targets.each([&](const std::string& id, const ScrapeSource& source) {
     if (id == component && !fetch) fetch = source.fetch_of(*key);

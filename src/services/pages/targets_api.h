@@ -15,7 +15,7 @@ struct TargetsApi {
   ProgramWatch& watch;
   const ScrapedTargets& targets;
   std::function<const ComponentDirectory*(std::string_view id)> directory_of;
-  std::function<std::string(std::string)> restate = nullptr;  // See ListQuery.
+  std::function<std::string(std::string)> restate = nullptr;  // See ListQuery::restate.
 
   // Adds the routes below `api`, which ends with a slash.
   void add_routes(HttpRouter& router, const std::string& api,

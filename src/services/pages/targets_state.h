@@ -15,12 +15,12 @@ inline constexpr std::string_view elsewhere = "elsewhere";
 
 struct ShownTarget {
   std::string component;
-  std::string node;      // That scrapes it; empty: this one.
-  ScrapedTarget target;  // Of another node only what is known here; its health is `elsewhere`.
+  std::string node;      // The scraping node; empty for this node.
+  ScrapedTarget target;  // For another node's target: local data only, health `elsewhere`.
 };
 
 struct TargetsState {
-  std::vector<ShownTarget> targets;  // Down first, then those never scraped; by address.
+  std::vector<ShownTarget> targets;  // Down targets first, then unscraped; by address.
   // Counts the targets of a component by their state.
   std::map<std::string, std::map<std::string_view, size_t>, std::less<>> counts;
 };

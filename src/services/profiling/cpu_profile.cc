@@ -12,7 +12,7 @@ namespace {
 
 constexpr int samples_a_second = 100;
 constexpr size_t frames_max = 62;
-// The handler and the kernel's frame that called it.
+// Two stack frames belong to the signal handler and to the kernel's call of it.
 constexpr size_t frames_of_handler = 2;
 constexpr size_t samples_max = 8'000;
 

@@ -20,18 +20,18 @@ namespace alloy {
 namespace {
 
 constexpr int64_t bytes_between_samples = 512 << 10;
-// The buffers of large requests come and go so fast that their samples would take a noticeable
-// time. While blocks of one size do that, only one of so many samples is taken of them.
+// Buffers of large requests come and go so fast that sampling them all would cost noticeable time.
+// While blocks of one size do that, only one in `thinning` of their samples is taken.
 constexpr size_t buffer_bytes_min = 32 << 10;
 constexpr uint8_t thinning = 16;
 constexpr int heap_frames_max = 48;
-// take_sample() and operator new itself.
+// Two stack frames belong to take_sample() and operator new.
 constexpr int frames_of_sampler = 2;
 constexpr size_t live_max = 1 << 17;
 
 struct Allocation {
   size_t bytes = 0;
-  uint8_t weight = 1;  // The number of samples that it stands for.
+  uint8_t weight = 1;  // The number of samples that this record represents.
   std::array<void*, heap_frames_max> stack{};
   int depth = 0;
 };
@@ -54,7 +54,7 @@ class Filter {
     const uint64_t hash = hash_of(memory);
     return (bits_[hash / 64].load(std::memory_order_relaxed) >> hash % 64 & 1) != 0;
   }
-  // False: there are too many with this hash.
+  // Returns false if too many live samples have the same hash.
   bool add(void* memory) REQUIRES(table().mutex) {
     const uint64_t hash = hash_of(memory);
     if (counts_[hash] == UINT8_MAX) return false;
@@ -80,11 +80,11 @@ constinit std::atomic<uint64_t> allocated_bytes = 0;
 // The large blocks of a thread whose sizes have the same number of bits.
 struct SizeClass {
   void* last_sample = nullptr;
-  uint8_t weight = 1;  // That of the next sample.
+  uint8_t weight = 1;  // The weight of the next sample.
 };
 
 struct ThreadState {
-  int64_t distance = bytes_between_samples;  // It lies between the last sample and the next one.
+  int64_t distance = bytes_between_samples;  // Bytes from the last sample to the next.
   int64_t bytes_left = distance;
   uint64_t random = 0;
   std::array<SizeClass, 65> classes{};

@@ -63,7 +63,7 @@ std::string empty_profile(std::string_view type) {
       .encode(real_clock().wall(), Duration::zero());
 }
 
-// Names and number of the threads: what there is in place of goroutines.
+// Lists the threads' names and their number, in place of Go's goroutines.
 std::string describe_threads() {
   std::string out;
   size_t count = 0;

@@ -86,7 +86,7 @@ class Locations {
       message.number(3, m.limit);
       message.number(4, m.offset);
       message.number(5, strings.index(m.file));
-      message.number(7, 1);  // Functions are named here: no tool needs to look for them.
+      message.number(7, 1);  // has_functions: tools needn't look up the symbols.
       profile.message(3, message);
     }
     const Symbols symbols;
@@ -146,7 +146,7 @@ std::string PprofProfile::encode(WallTime started, Duration duration) const {
   for (const auto& [stack, values] : stacks_) {
     std::vector<uint64_t> ids;
     for (size_t i = 0; i < stack.size(); ++i) {
-      // Callers' addresses are where they go on: one less is inside the call.
+      // A return address points behind the call, so one is subtracted to land inside it.
       auto* address = static_cast<char*>(stack[i]);
       ids.push_back(locations.id(i == 0 ? address : address - 1));
     }

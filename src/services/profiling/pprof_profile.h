@@ -15,8 +15,8 @@
 namespace alloy {
 
 struct ProfileValueType {
-  std::string_view type;  // "cpu"
-  std::string_view unit;  // "nanoseconds"
+  std::string_view type;  // For example "cpu".
+  std::string_view unit;  // For example "nanoseconds".
 };
 
 class PprofProfile {
@@ -27,7 +27,7 @@ class PprofProfile {
   // Adds values to those of a stack: return addresses, the innermost first.
   void add(std::span<void* const> stack, std::span<const uint64_t> values);
 
-  // The message, gzipped.
+  // Returns the profile as a gzipped protobuf message.
   std::string encode(WallTime started, Duration duration) const;
 
  private:

@@ -40,7 +40,7 @@ Symbols::Symbols() : program_(::open("/proc/self/exe", O_RDONLY | O_CLOEXEC)) {
   ::dl_iterate_phdr(
       [](dl_phdr_info* info, size_t, void* base) {
         *static_cast<uint64_t*>(base) = info->dlpi_addr;
-        return 1;  // The first one is the program.
+        return 1;  // The first loaded object is the program itself.
       },
       &base_);
   const auto header = records_at<Elf64_Ehdr>(program_, 0, 1);

@@ -26,7 +26,7 @@ class DeclaredTypes {
   void clear() { families_.clear(); }
   std::span<const Family> families() const { return families_; }
 
-  // After this, and until the next change, several threads may ask at once.
+  // Sorts the families. Until the next change, several threads may then look up types at once.
   void sort();
   // Returns the type of the family that a series with this name belongs to.
   FamilyType type_of(std::string_view name);

@@ -34,10 +34,10 @@ struct HistogramSample {
 
 struct Exemplar {
   const Series* series;
-  std::span<const Label> labels;  // Sorted by name.
+  std::span<const Label> labels;  // The exemplar's labels, sorted by name.
   double value = 0;
   int64_t timestamp_ms = 0;
-  bool has_own_time = true;  // Or that of its sample.
+  bool has_own_time = true;  // If false, the timestamp is the sample's.
 };
 
 // When the counter, histogram or summary behind the series of a sample started to count.
@@ -84,8 +84,8 @@ struct MetricBatch {
   std::span<const Exemplar> exemplars;
   std::span<const CreatedTimestamp> created;
   std::span<const SeriesMetadata> metadata;
-  // Names who sends this, if its batches mostly have the same series in the same order. Only a
-  // hint: another one may have the same name later.
+  // Identifies the sender, if its batches mostly have the same series in the same order. It is only
+  // a hint: another sender may have the same address later.
   const void* source = nullptr;
   // A target may repeat samples of long ago with each scrape. A server refuses what is much older
   // than others of the batch, and with it the request it comes in; so writers leave out what is

@@ -27,7 +27,7 @@ struct NativeHistogram {
   ResetHint reset_hint = ResetHint::unknown;
   int32_t schema = 0;
   double zero_threshold = 0;
-  double sum = 0;                      // The stale marker here makes the whole histogram one.
+  double sum = 0;                      // A stale marker here marks the whole histogram as stale.
   uint64_t count = 0, zero_count = 0;  // Used by integer histograms.
   double count_float = 0, zero_count_float = 0;  // Used by float histograms.
   std::vector<BucketSpan> positive_spans, negative_spans;
@@ -39,7 +39,7 @@ struct NativeHistogram {
   // The range of schemas with exponential bounds that everybody can read.
   static constexpr int32_t schema_min = -4;
   static constexpr int32_t schema_max = 8;
-  // Finer ones are known, but made coarser.
+  // Finer schemas up to this one are accepted, but reduced to `schema_max`.
   static constexpr int32_t schema_max_reserved = 52;
 
   // Returns the number of listed buckets, including empty ones.
@@ -59,7 +59,7 @@ struct NativeHistogram {
 // that don't match the buckets, counts that are negative or don't add up, and bounds that don't
 // increase.
 std::string find_problem(const NativeHistogram& histogram);
-// The same, but the count needn't be the sum of the buckets.
+// Like find_problem(), but the count needn't be the sum of the buckets.
 std::string find_problem_of_buckets(const NativeHistogram& histogram);
 
 // Tells whether the spans match the number of buckets, without a sum that could overflow.

@@ -11,7 +11,7 @@
 namespace alloy {
 namespace {
 
-// These words of PromQL are no metric, wherever they stand. A list of labels may follow the first.
+// PromQL keywords are never metric names. Those in the first array may precede a list of labels.
 constexpr std::array<std::string_view, 6> listing_words = {"by",       "without",    "on",
                                                            "ignoring", "group_left", "group_right"};
 constexpr std::array<std::string_view, 10> other_keywords = {

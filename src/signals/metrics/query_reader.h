@@ -15,7 +15,7 @@ enum class QueryLanguage : unsigned char { promql, logql };
 // The views point into the query.
 struct QueryToken {
   enum class Kind : unsigned char {
-    blank,  // Or a comment.
+    blank,  // Whitespace or a comment.
     word,   // A function, a keyword, a number or a duration.
     string,
     range,
@@ -26,7 +26,7 @@ struct QueryToken {
   struct Matcher {
     std::string_view written_name;
     std::string name;
-    std::string_view operation;  // It is empty for the name of a metric.
+    std::string_view operation;  // Empty if the matcher is just a metric name.
     std::string value;
   };
 

@@ -126,7 +126,7 @@ std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher) {
     while (size < choice.size() && choice[size] != '.' &&
            (is_in_metric_name(choice[size]) || choice[size] == '-'))
       ++size;
-    // A count also reaches back across flags or an empty quotation.
+    // A quantifier still applies to the last character across flags or an empty \Q\E.
     const std::string_view rest = choice.substr(size);
     const bool may_be_optional = rest.find_first_of("*?{") == 0 || rest.starts_with(R"(\Q)") ||
                                  (rest.starts_with("(?") && !rest.starts_with("(?:"));

@@ -47,8 +47,8 @@ std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher);
 // Tells whether a series of unknown type is taken for a counter.
 bool has_counter_name(std::span<const Label> labels);
 
-// These tell the senders of a pair apart: the default of Mimir and Cortex, and that of the
-// Prometheus Operator.
+// These labels tell the replicas of an HA pair apart. They are the defaults of Mimir and Cortex,
+// and of the Prometheus Operator.
 inline constexpr std::string_view usual_replica_labels[] = {"__replica__", "prometheus_replica"};
 
 // Returns the value of a label, or an empty text.
@@ -58,7 +58,7 @@ std::string_view value_of(std::span<const Label> labels, std::string_view name);
 uint64_t stable_hash(std::span<const Label> labels, uint64_t seed = 0);
 // Is equal for the buckets or quantiles, the sum and the count of one histogram or summary.
 uint64_t histogram_hash(std::span<const Label> labels);
-// Tells whether a series looks like such a part.
+// Tells whether a series looks like a part of a classic histogram or summary.
 bool is_histogram_part(std::span<const Label> labels);
 
 }  // namespace alloy

@@ -50,7 +50,7 @@ bool have_same_pairs(const Attributes& left, const Attributes& right) {
     for (const KeyValue& pair : right) index.emplace(pair.key, &pair.value);
   return std::ranges::all_of(left, [&](const KeyValue& pair) {
     const AnyValue* other = index.empty() ? right.find(pair.key) : index[pair.key];
-    // The left side stays left, so it bounds the work even if keys repeat.
+    // The operands aren't swapped, so the left one bounds the work even if keys repeat.
     return other != nullptr && pair.value == *other;
   });
 }

@@ -39,10 +39,10 @@ class AnyValue {
     made.real_ = value;
     return made;
   }
-  // Empty ones to fill.
+  // These return an empty array or map for the caller to fill.
   static AnyValue array(Scratch& scratch);
   static AnyValue map(Scratch& scratch);
-  // The very same array or map, not a copy.
+  // The value refers to the given array or map, without copying it.
   static AnyValue of(AnyArray& array) {
     AnyValue made(AnyKind::array);
     made.array_ = &array;
@@ -56,7 +56,7 @@ class AnyValue {
 
   AnyKind kind() const { return kind_; }
   bool is(AnyKind kind) const { return kind_ == kind; }
-  // Only for a value of the kind.
+  // Each accessor may only be called on a value of the matching kind.
   std::string_view as_text() const { return {text_, size_}; }
   std::string_view as_bytes() const { return {text_, size_}; }
   bool as_boolean() const { return integer_ != 0; }
@@ -68,7 +68,7 @@ class AnyValue {
   // Formats like AsString() of pdata: texts as they are, bytes as base64, arrays and maps as JSON.
   std::string to_text() const;
   void append_text(std::string& out) const;
-  // Arrays and maps element by element.
+  // Returns a copy in which arrays and maps are copied element by element.
   AnyValue deep_copy(Scratch& scratch) const;
   friend bool operator==(const AnyValue& left, const AnyValue& right);
 
@@ -124,7 +124,7 @@ class Attributes : public List<KeyValue> {
 size_t bytes_of(const AnyValue& value);
 size_t bytes_of(const Attributes& attributes);
 
-// The wire format; nested deeper than depth_max it is refused by validate().
+// Values in the wire format that are nested deeper than this are refused.
 inline constexpr int any_value_depth_max = 200;
 AnyValue decode_any_value(std::string_view encoded, Scratch& scratch, int depth = 0);
 KeyValue decode_key_value(std::string_view encoded, Scratch& scratch, int depth = 0);

@@ -1,5 +1,4 @@
-// Fills maps of telemetry with keys that come from outside: with very many of them each still takes
-// no longer.
+// Fills attribute maps with untrusted keys, in constant time per key however many there are.
 #pragma once
 
 #include <string_view>
@@ -35,7 +34,7 @@ class AttributesFiller {
 
   Attributes& into_;
   Scratch& scratch_;
-  std::unordered_map<std::string_view, uint32_t> places_;  // The first of each key.
+  std::unordered_map<std::string_view, uint32_t> places_;  // The first index of each key.
   uint32_t indexed_ = 0;
   size_t searches_ = 0;
 };

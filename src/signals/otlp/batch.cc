@@ -19,7 +19,7 @@ namespace {
 
 using namespace field_table;
 
-// What the check does with a field. To look into a message is `check_message` plus its shape.
+// The check's action for a field. For a nested message, it is `check_message` plus its shape.
 enum Step : uint8_t {
   refuse,
   skip_varint,
@@ -60,7 +60,7 @@ constexpr uint8_t step_of(Shape message, uint64_t tag) {
                  static_cast<WireType>(tag & 7));
 }
 
-// The steps for all tags of one byte, which nearly all are.
+// A table of the actions for one-byte tags, which nearly all tags are.
 constexpr auto steps = [] {
   std::array<std::array<uint8_t, 128>, shape_count> all = {};
   for (unsigned shape = any_value; shape < shape_count; ++shape) {
@@ -89,7 +89,7 @@ Varint read_long_varint(const char* at, const char* end) {
   return {nullptr, 0};
 }
 
-// By value, so that the place in the message stays in a register.
+// Returns by value, so that the read position stays in a register.
 [[gnu::always_inline]] inline Varint read_varint(const char* at, const char* end) {
   if (at != end && static_cast<unsigned char>(*at) < 0x80) [[likely]]
     return {at + 1, static_cast<unsigned char>(*at)};
@@ -124,20 +124,20 @@ inline bool is_plain_attribute(const char* at, size_t size) {
     return false;
   const size_t content = value + 4;
   const char type = at[value + 2];
-  if (type == 0x0a) [[likely]]  // A text.
+  if (type == 0x0a) [[likely]]  // The value is a string.
     return content + byte(value + 3) == size && is_ascii_text(at, size);
   if (!is_ascii_text(at, value)) return false;
   if (type == 0x21) return value + 3 + sizeof(double) == size;
-  // A truth value or a whole number.
+  // The value may still be a boolean or an integer.
   return (type == 0x10 || type == 0x18) && content == size && byte(value + 3) < 0x80;
 }
 
 struct Tally {
   size_t items = 0;
-  size_t messages = 0;      // Without plain attributes.
-  size_t bucket_bytes = 0;  // The latest item has these, perhaps in several parts.
+  size_t messages = 0;      // Plain attributes aren't counted.
+  size_t bucket_bytes = 0;  // The bucket bytes of the current item, over all its parts.
   size_t bucket_bytes_max = 0;
-  size_t parts = 0;  // The latest item has these events, links, exemplars and unusual attributes.
+  size_t parts = 0;  // The current item's events, links, exemplars and unusual attributes.
   size_t parts_max = 0;
   bool are_texts_valid = true;
 
@@ -223,7 +223,7 @@ Result<Tally> examine(Signal signal, std::string_view encoded) {
   return tally;
 }
 
-// Whoever decodes a request has all its items at once. Only a nearly empty one is below 16 bytes.
+// A decoded request holds all its items at once. Only a nearly empty item is below 16 bytes.
 Result<Tally> examine_incoming(Signal signal, std::string_view encoded) {
   TRY(const Tally found, examine(signal, encoded));
   const uint64_t limit = RequestBudget::memory_limit();
@@ -316,7 +316,7 @@ std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_it
                         size_t items_max) {
   std::vector<Part> parts;
   PieceLimits limits{.first_items = first_items_max, .items = items_max};
-  // These parts are all in memory at once.
+  // All parts are in memory at once, so their repeated bytes are limited.
   if (const uint64_t limit = RequestBudget::memory_limit(); limit > 0)
     limits.repeated_bytes = limit / 8;
   for_each_piece(signal, encoded, limits, [&](Part part) {

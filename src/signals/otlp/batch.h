@@ -53,28 +53,28 @@ struct Batch {
   // A component that keeps the batch also keeps this until the batch is durable or sent. Null if no
   // source waits for it.
   DeliveryPointer delivery;
-  // Null: nothing is known.
+  // Null if nothing is known about the client.
   std::shared_ptr<const ClientContext> client;
   // The source has the batch on disk until the delivery is settled, and doesn't mind waiting.
   bool is_stored = false;
-  // The source's memory, which who keeps the batch may share if `encoded` is still its content.
+  // The source's buffer. A component that keeps the batch may share it if it still holds `encoded`.
   std::shared_ptr<std::string> memory;
 
   bool empty() const { return items == 0; }
 };
 
-// Checks a message that came from outside, down to its values, and counts its items. Who passes
-// this can be read by messages.h without further checks.
+// Checks a message from outside, down to its values, and counts its items. A message that passes
+// can be read through messages.h without further checks.
 Result<size_t> check_and_count(Signal signal, std::string_view encoded);
-// The same for receivers. It also replaces the bytes of texts that are no UTF-8 by U+FFFD, because
-// a strict backend would refuse the whole request for one of them.
+// Like check_and_count(), for receivers. It also replaces invalid UTF-8 in texts by U+FFFD, because
+// a strict backend would refuse the whole request for it.
 Result<size_t> check_and_repair(Signal signal, std::string& encoded);
 // Checks a message that an earlier run or another node has accepted, perhaps under a higher memory
 // limit. It must not be lost for the number of its items.
 Result<size_t> check_accepted(Signal signal, std::string_view encoded);
-// Returns the message with such bytes replaced, or nothing if it has none.
+// Returns the message with invalid UTF-8 replaced, or nothing if it has none.
 std::optional<std::string> repair_texts(Signal signal, std::string_view encoded);
-// The items of a message that was checked.
+// Counts the items of a message that has been checked.
 size_t count_items(Signal signal, std::string_view encoded);
 
 // Cuts a message into messages of at most `items_max` items, in order, with resources and scopes
@@ -84,7 +84,7 @@ struct Part {
   size_t items = 0;
 };
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t items_max);
-// The same with another limit for the first message.
+// Like split() above, but with a separate limit for the first message.
 std::vector<Part> split(Signal signal, std::string_view encoded, size_t first_items_max,
                         size_t items_max);
 

@@ -111,7 +111,7 @@ size_t repeated_bytes(const Batch& batch) {
 Result<> check_cost(const Batch& batch) {
   RequestBudget budget(batch.encoded.size());
   budget.add_items(batch.items);
-  // Most batches couldn't be too much even if they were all resource.
+  // Most batches are within the budget even if each item repeated all their bytes.
   if (!budget.is_exceeded() &&
       batch.encoded.size() * batch.items / reads_per_copy > budget.bytes_left()) {
     budget.add_bytes(repeated_bytes(batch) / reads_per_copy);

@@ -6,7 +6,7 @@
 
 namespace alloy::otlp {
 
-// An SDK makes 320 by default, and 32,768 at most. In a request, each of their bytes counts as one.
+// SDKs make 320 buckets by default and 32,768 at most. In a request, each byte counts as a bucket.
 inline constexpr size_t point_buckets_max = 256 << 10;
 
 }  // namespace alloy::otlp

@@ -13,14 +13,14 @@ namespace alloy::otlp {
 
 class ByteWriter {
  public:
-  // The text is only complete once this is gone.
+  // `out` is only complete once the writer is destroyed.
   explicit ByteWriter(std::string& out, size_t bytes_max = SIZE_MAX)
       : out_(out), at_(out.data() + out.size()), end_(at_), bytes_max_(bytes_max) {}
   ~ByteWriter() { out_.resize(size()); }
   ByteWriter(const ByteWriter&) = delete;
   ByteWriter& operator=(const ByteWriter&) = delete;
 
-  // Who writes a list stops then, so the text is incomplete and of no use.
+  // Writers of lists stop once this is true, so the output is then incomplete and useless.
   bool is_too_long() const { return size() > bytes_max_; }
 
   // Returns where so many bytes may be written; advance_to() says how many were.
@@ -70,10 +70,11 @@ class ByteWriter {
 
   size_t size() const { return static_cast<size_t>(at_ - out_.data()); }
 
-  // The text takes all of its memory, without zeros that would only be overwritten.
+  // Resizes the string to its full capacity, without zeroing bytes that will be overwritten.
   void grow(size_t bytes) {
     const size_t written = size();
-    if (written + bytes > out_.capacity()) out_.reserve(written + bytes);  // At least doubles it.
+    // At least doubles the capacity.
+    if (written + bytes > out_.capacity()) out_.reserve(written + bytes);
     const size_t capacity = out_.capacity();
     out_.resize_and_overwrite(capacity, [capacity](char*, size_t) { return capacity; });
     at_ = out_.data() + written;
@@ -94,7 +95,7 @@ class ByteWriter {
 
   std::string& out_;
   char* at_;   // Where the next byte goes.
-  char* end_;  // The text ends there for now.
+  char* end_;  // The current end of the buffer.
   const size_t bytes_max_;
 };
 

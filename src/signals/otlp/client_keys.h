@@ -12,8 +12,8 @@
 namespace alloy::otlp {
 
 struct ClientKeys {
-  std::set<std::string> headers;     // In lower case.
-  std::set<std::string> attributes;  // Those of the authenticated client.
+  std::set<std::string> headers;     // Header names, in lower case.
+  std::set<std::string> attributes;  // Attribute names of the authenticated client.
 
   // Takes the name in any case. An empty name is left out.
   void add_header(std::string_view name);

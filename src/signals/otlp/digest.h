@@ -31,7 +31,7 @@ class Digest {
 
 // For tables with digests as keys.
 struct DigestHash {
-  using is_avalanching = void;  // Tells flat tables that they needn't mix it any further.
+  using is_avalanching = void;  // Tells flat hash tables not to mix the hash again.
 
   size_t operator()(const Digest& digest) const { return digest.hash(); }
 };

@@ -9,7 +9,7 @@
 namespace alloy::otlp::field_table {
 
 enum Shape : uint8_t {
-  unknown_field,  // Anything: a newer sender may know more than this program.
+  unknown_field,  // Any content is allowed, since the sender may be newer than this program.
   varint,
   fixed64,
   fixed32,
@@ -17,7 +17,7 @@ enum Shape : uint8_t {
   binary,
   packed_fixed64,
   packed_varint,
-  any_value,  // The messages begin here.
+  any_value,  // This and all later shapes are messages.
   key_value,
   array_value,
   map_value,

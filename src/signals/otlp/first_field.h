@@ -1,4 +1,4 @@
-// Finds out where the fields of a message end, for who passes over most of them.
+// Finds where the fields of a protobuf message end, for readers that skip most of them.
 #pragma once
 
 #include <cstddef>
@@ -26,11 +26,11 @@ struct SpanField {
 
 struct FoundField {
   uint32_t number = 0;
-  const char* content = nullptr;  // Only of texts and messages.
-  const char* end = nullptr;      // Null: the field is broken.
+  const char* content = nullptr;  // Only set for strings and messages.
+  const char* end = nullptr;      // Null if the field is malformed.
 
   std::string_view bytes() const { return {content, static_cast<size_t>(end - content)}; }
-  // Only for a field of that type.
+  // The field must have the wire type fixed64.
   uint64_t fixed64() const {
     uint64_t value = 0;
     std::memcpy(&value, end - sizeof value, sizeof value);
@@ -38,7 +38,7 @@ struct FoundField {
   }
 };
 
-// A field of any form.
+// Reads the first field on the slow path, which handles every encoding.
 inline FoundField first_long_field(std::string_view fields) {
   ProtobufReader reader(fields);
   if (!reader.next()) return {};
@@ -74,7 +74,7 @@ inline FoundField first_long_field(std::string_view fields) {
 // Returns the code in an encoded Status, or `before` if it has none: a status may come in parts.
 inline uint32_t status_code_in(std::string_view status, uint32_t before) {
   constexpr uint32_t code_field = 3;
-  // Most have only a code.
+  // Most statuses have only a code.
   if (status.size() == 2 && status[0] == code_field << 3 && static_cast<uint8_t>(status[1]) < 0x80)
     return static_cast<uint8_t>(status[1]);
   for (ProtobufReader fields(status); fields.next();) {
@@ -87,7 +87,7 @@ inline uint32_t status_code_in(std::string_view status, uint32_t before) {
 [[gnu::always_inline]] inline std::string_view key_of_attribute(std::string_view pair) {
   constexpr char key_tag = 1 << 3 | static_cast<char>(WireType::bytes);
   constexpr char value_tag = 2 << 3 | static_cast<char>(WireType::bytes);
-  constexpr size_t size_max = 0x7f;  // As long as sizes take one byte.
+  constexpr size_t size_max = 0x7f;  // The largest size that takes one byte.
   // Nearly always, the key comes first, and a short value is all that follows.
   const char* const at = pair.data();
   if (pair.size() >= 4 && pair.size() <= size_max && at[0] == key_tag) [[likely]] {

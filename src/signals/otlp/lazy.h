@@ -33,7 +33,7 @@ struct Codec {
 template <class T>
 class Lazy {
  public:
-  // For lists that grow; never read or edited.
+  // This constructor only serves lists that grow. Its result must not be read or edited.
   Lazy() = default;
   // A field that is not there: it reads as an empty message, and edit() makes it.
   explicit Lazy(Scratch& scratch) : scratch_(&scratch) {}
@@ -71,7 +71,7 @@ class Lazy {
   }
   // Returns the bytes as they arrived; they are outdated once the value has changed.
   std::string_view encoded() const { return {encoded_, encoded_size_}; }
-  // One of its own, which can be edited without changing this one.
+  // Returns a copy that can be edited without changing the original.
   Lazy copy() const {
     if (!is_changed()) return encoded_ ? Lazy(encoded(), *scratch_) : Lazy(*scratch_);
     std::string bytes;

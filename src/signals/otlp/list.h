@@ -45,7 +45,7 @@ class List {
   }
   void clear() { size_ = 0; }
   void resize_down(uint32_t size) { size_ = size; }
-  // Keeps the order of the others; returns how many went.
+  // Keeps the order of the remaining elements, and returns how many were removed.
   template <class Predicate>
   uint32_t erase_if(Predicate predicate) {
     T* kept = std::remove_if(begin(), end(), std::move(predicate));

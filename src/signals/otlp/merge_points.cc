@@ -50,7 +50,7 @@ int64_t width_of(const ExponentialBuckets& left, const ExponentialBuckets& right
   return end - std::min(left.offset, right.offset);
 }
 
-// Adds to the counts on the left where they are, if it can: thousands of points may come together.
+// Adds to the left counts in place if possible, since thousands of points may be merged.
 ExponentialBuckets joined(const ExponentialBuckets& left, const ExponentialBuckets& right,
                           Scratch& scratch) {
   if (right.bucket_counts.empty()) return left;

@@ -9,7 +9,7 @@ namespace alloy::otlp {
 // have other bounds; then nothing has changed.
 bool add_to(NumberDataPoint& into, const NumberDataPoint& added, Scratch& scratch);
 bool add_to(HistogramDataPoint& into, const HistogramDataPoint& added, Scratch& scratch);
-// Goes over to the coarser scale of the two, or to one with few enough buckets.
+// The result has the coarser scale of the two, or an even coarser one to fit `buckets_max`.
 bool add_to(ExponentialHistogramDataPoint& into, const ExponentialHistogramDataPoint& added,
             Scratch& scratch, int64_t buckets_max = 100'000);
 // Joins buckets until the point has this scale. A point that is coarser already stays as it is.

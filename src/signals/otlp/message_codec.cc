@@ -12,7 +12,7 @@
 namespace alloy::otlp {
 namespace {
 
-// Singular messages that are not there must know where they would be made.
+// Gives absent singular message fields the scratch memory in which edit() would create them.
 struct PrepareFields {
   Scratch& scratch;
 
@@ -27,11 +27,11 @@ struct PrepareFields {
 struct PresentField {
   uint32_t number;
   bool is_bytes;
-  uint64_t value;  // One of the two.
+  uint64_t value;  // Either this or `bytes` is set.
   std::string_view bytes;
 };
 
-// What goes on around the fields of a message while it is decoded.
+// The state shared by all fields of a message while it is decoded.
 struct Decoding {
   Scratch& scratch;
   std::string_view encoded;  // The whole message.
@@ -159,7 +159,7 @@ bool decode_any_field(const PresentField& field, Decoding& decoding, T& message,
   return is_known;
 }
 
-constexpr uint32_t field_number_max = 16;  // The highest of all messages.
+constexpr uint32_t field_number_max = 16;  // The highest field number in any message.
 constexpr auto all_field_numbers = std::make_integer_sequence<uint32_t, field_number_max + 1>();
 
 // Reads the content of the field that was found at `at`.
@@ -169,7 +169,7 @@ constexpr auto all_field_numbers = std::make_integer_sequence<uint32_t, field_nu
     return {.number = found.number, .is_bytes = true, .bytes = found.bytes()};
   if (type == WireType::fixed64) return {.number = found.number, .value = found.fixed64()};
   ProtobufReader reader({at, found.end});
-  reader.varint();  // The tag.
+  reader.varint();  // Skips the field's tag.
   return {.number = found.number,
           .value = type == WireType::varint ? reader.varint() : reader.fixed(sizeof(uint32_t))};
 }
@@ -343,16 +343,16 @@ PartialMessage<T>::PartialMessage(const UsedFields& used, Scratch& scratch)
 template <class T>
 void PartialMessage<T>::clear() {
   message_ = unchanged_;
-  // Mostly, attributes are all that is in use.
+  // Usually only the attributes are in use.
   if (used_.numbers() == 1U << attributes_number_) return content_.attributes.clear();
   Attributes attributes = content_.attributes;
   attributes.clear();
   content_ = T();
-  content_.attributes = attributes;  // For the memory.
+  content_.attributes = attributes;  // Reuses the list's memory.
   T::visit(content_, Only<PrepareFields>{{scratch_}});
 }
 
-// No field with these numbers comes any more.
+// Marks where new fields with these numbers would go, since no more of them follow.
 template <class T>
 void PartialMessage<T>::end_fields(uint32_t numbers, const char* at) {
   for (; numbers != 0; numbers &= numbers - 1) {
@@ -384,8 +384,8 @@ bool PartialMessage<T>::read(std::string_view encoded) {
       decode_any_field(present_field(begin, field), decoding, content_, all_field_numbers);
     } else if (used_.has_attribute(key_of_attribute(field.bytes()))) {
       KeyValue& pair = content_.attributes.push_back(scratch_, {});
-      new (&pair) KeyValue(decode_key_value(field.bytes(), scratch_));  // Without a copy.
-      // A key that isn't there has no address, by which encode() knows attributes.
+      new (&pair) KeyValue(decode_key_value(field.bytes(), scratch_));  // Constructed in place.
+      // encode() identifies attributes by their key's address, so a missing key is given one.
       if (pair.key.empty()) pair.key = {begin, 0};
     } else {
       continue;
@@ -404,7 +404,7 @@ std::string_view PartialMessage<T>::encode() {
   for (const Place& place : places_) size -= static_cast<size_t>(place.end - place.begin);
   char* const whole = scratch_.allocate_text(size);
   char* at = whole;
-  const char* rest = encoded_.data();  // What is before has been copied or replaced.
+  const char* rest = encoded_.data();  // Earlier bytes have been copied or replaced.
   const KeyValue* attribute = content_.attributes.begin();
   const char* const fields_end = fields_.data() + fields_.size();
   const char* field_begin = fields_.data();
@@ -423,7 +423,7 @@ std::string_view PartialMessage<T>::encode() {
       while (field.end != nullptr && field.number == place.number) write_field();
     } else if (place.number == attributes_number_ && attribute != content_.attributes.end() &&
                attribute->key.data() >= place.begin && attribute->key.data() <= place.end) {
-      // An attribute that is still there keeps its place among those that aren't in use.
+      // An attribute that wasn't removed keeps its position among the undecoded ones.
       ++attribute;
       write_field();
     }

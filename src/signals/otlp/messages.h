@@ -351,8 +351,8 @@ enum class Temporality : uint32_t { unspecified = 0, delta = 1, cumulative = 2 }
 template <class Point>
 struct MetricData {
   Messages<Point> points;
-  Temporality temporality = Temporality::unspecified;  // Not of gauges and summaries.
-  bool is_monotonic = false;                           // Only of sums.
+  Temporality temporality = Temporality::unspecified;  // Not in gauges and summaries.
+  bool is_monotonic = false;                           // Only sums have this field.
   std::string_view unknown;
 
   template <class Self, class Visitor>

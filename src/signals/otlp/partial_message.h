@@ -1,5 +1,5 @@
-// Spans or log records, one after another, of which only the fields in use are decoded. If these
-// change, they take the place of the old ones among the bytes as they came.
+// Reads spans or log records one at a time, and decodes only the fields in use. Changed fields
+// replace the old ones within the original bytes.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ namespace alloy::otlp {
 template <class T>
 class PartialMessage {
  public:
-  // Both outlive it.
+  // `used` and `scratch` must outlive this object.
   PartialMessage(const UsedFields& used, Scratch& scratch);
 
   // Takes another message, which was checked, in the place of the last one. False if its fields
@@ -27,8 +27,8 @@ class PartialMessage {
   std::string_view encode();
 
  private:
-  // A field in use among the bytes. An empty one comes last for each number: what is new goes
-  // there.
+  // The byte range of a field in use. Each field number ends with an empty range, where new fields
+  // are inserted.
   struct Place {
     uint32_t number;
     const char* begin;
@@ -45,8 +45,8 @@ class PartialMessage {
   T& content_;
   Lazy<T> message_;
   std::string_view encoded_;
-  std::vector<Place> places_;  // In the order of the bytes.
-  std::string fields_;         // Those in use as they are now, encoded.
+  std::vector<Place> places_;  // Sorted by position in the encoded message.
+  std::string fields_;         // The current encoding of the fields in use.
 };
 
 }  // namespace alloy::otlp

@@ -59,7 +59,7 @@ class Splitter {
  private:
   struct Level {
     uint32_t number;
-    std::string around;  // Repeated in each part.
+    std::string around;  // The enclosing fields, which each part repeats.
     std::string parts;
   };
 

@@ -19,13 +19,13 @@ void RequestBudget::set_memory_limit(uint64_t bytes) { limit_of_process = bytes;
 
 uint64_t RequestBudget::memory_limit() { return limit_of_process.load(std::memory_order_relaxed); }
 
-// The work on a request holds about two copies of what it becomes, and requests come side by side.
+// Processing a request holds about two copies of its result, and requests run in parallel.
 size_t RequestBudget::memory_base() {
   const uint64_t limit = memory_limit();
   return limit == 0 ? bytes_base : std::clamp<size_t>(limit / 4, memory_base_min, bytes_base);
 }
 
-// An input that is large beside the limit must still be able to pass unchanged.
+// An input that is large compared to the memory limit must still be able to pass unchanged.
 size_t RequestBudget::memory_for_size(size_t input_bytes, size_t growth) {
   const uint64_t limit = memory_limit();
   const size_t usual = input_bytes * growth;

@@ -82,7 +82,7 @@ class RequestBudget {
   size_t memory_max_;
   size_t items_ = 0;
   size_t bytes_ = 0;
-  size_t memory_ = 0;  // This part of the bytes is written.
+  size_t memory_ = 0;  // The part of `bytes_` that is really written to memory.
 };
 
 }  // namespace alloy::otlp

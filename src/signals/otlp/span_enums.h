@@ -11,7 +11,7 @@ inline constexpr std::string_view span_kind_names[] = {
     "SPAN_KIND_UNSPECIFIED", "SPAN_KIND_INTERNAL", "SPAN_KIND_SERVER",
     "SPAN_KIND_CLIENT",      "SPAN_KIND_PRODUCER", "SPAN_KIND_CONSUMER"};
 
-// These take an unknown number for 0.
+// These functions treat an unknown number as 0.
 constexpr std::string_view span_kind_enum_name(uint32_t kind) {
   return span_kind_names[kind < std::size(span_kind_names) ? kind : 0];
 }

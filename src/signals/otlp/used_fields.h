@@ -49,7 +49,7 @@ class UsedFields {
     numbers_ |= uint32_t{1} << field_number(member);
     has_all_attributes_ |= std::is_same_v<Member, Attributes>;
   }
-  // Only the attribute with this key.
+  // Marks only the attribute with this key as used.
   template <class T>
   void add_attribute(Attributes T::* member, std::string_view key) {
     numbers_ |= uint32_t{1} << field_number(member);
@@ -59,7 +59,7 @@ class UsedFields {
 
   // A bit for the number of each field.
   uint32_t numbers() const { return numbers_; }
-  // Tells whether the attribute with this key is used. For most others, their size says that.
+  // Tells whether the attribute with this key is used. Most other keys are ruled out by length.
   bool has_attribute(std::string_view key) const {
     if (has_all_attributes_) return true;
     return (key_sizes_ & size_bit(key)) != 0 && std::ranges::find(keys_, key) != keys_.end();

@@ -11,7 +11,7 @@
 
 namespace alloy::graphql {
 
-// Both count from one, the column in characters.
+// Lines and columns count from one. Columns count characters.
 struct Place {
   uint32_t line = 1;
   uint32_t column = 1;
@@ -61,7 +61,7 @@ struct Directive {
   std::vector<Argument> arguments;
 };
 
-// "[ID!]!" and its parts.
+// A type as written in a request, such as "[ID!]!".
 struct TypeReference {
   std::string name;  // Empty for a list.
   std::shared_ptr<const TypeReference> element = nullptr;
@@ -93,7 +93,7 @@ struct Selection {
 };
 
 struct Operation {
-  std::string kind = "query";  // Or "mutation", "subscription".
+  std::string kind = "query";  // "query", "mutation" or "subscription".
   std::string name;
   Place place;
   std::vector<VariableDefinition> variables;

@@ -74,7 +74,7 @@ class Parser {
   };
 
   TokenReader reader_;
-  Token token_;  // The next one.
+  Token token_;  // The next token to be parsed.
   std::optional<QueryError> error_;
   size_t depth_ = 0;
   size_t selection_count_ = 0;

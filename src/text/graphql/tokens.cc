@@ -75,7 +75,7 @@ std::string Token::text() const {
   return fmt::format("{} {}", kind_text(), quote_abridged(value));
 }
 
-// Within a line: characters are counted, not bytes.
+// Advances within a line. The column counts characters, not bytes.
 void TokenReader::advance(size_t bytes) {
   for (const char c : rest_.substr(0, bytes))
     if ((static_cast<unsigned char>(c) & 0xC0) != 0x80) ++column_;
@@ -178,7 +178,7 @@ bool TokenReader::read_escape(std::string& out, std::string& why) {
     advance(1);
     return true;
   }
-  constexpr size_t size = 5;  // "u00e9"
+  constexpr size_t size = 5;  // The length of an escape such as "u00e9".
   char32_t code = 0;
   bool is_code = rest_.size() >= size && rest_[0] == 'u';
   for (size_t i = 1; is_code && i < size; ++i) {

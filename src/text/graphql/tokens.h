@@ -17,16 +17,16 @@ struct Token {
 
   bool is(std::string_view mark) const { return kind == Kind::mark && value == mark; }
   bool is_name(std::string_view name) const { return kind == Kind::name && value == name; }
-  // "<EOF>", "{", "Name".
+  // Returns the token's kind for messages, such as "<EOF>", "{" or "Name".
   std::string_view kind_text() const;
-  // The same with what it says: Name "x".
+  // Returns the token's kind and value for messages, such as: Name "x".
   std::string text() const;
 };
 
 class TokenReader {
  public:
   explicit TokenReader(std::string_view text) : rest_(text) {}
-  // After the end, and after what is broken, always the same.
+  // At the end of the text or after an error, it keeps returning the same token.
   Token next();
 
  private:

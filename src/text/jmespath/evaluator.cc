@@ -112,7 +112,7 @@ bool Evaluator::evaluate(const Node& node, const JsonValue& value, JsonValue& ou
     case NodeKind::function:
       return call(node, value, out);
     case NodeKind::reference:
-      return true;  // Only means something to a function.
+      return true;  // An &expression only has a meaning as a function's argument.
     case NodeKind::let:
       return let(node, value, out);
     case NodeKind::variable:
@@ -153,7 +153,7 @@ bool Evaluator::project(const Node& node, const JsonValue& value, JsonValue& out
   JsonValue left;
   if (!evaluate(node.children[0], value, left)) {
     if (node.kind == NodeKind::projection) return false;
-    error_.clear();  // An error on the left of these is nothing.
+    error_.clear();  // These projections ignore errors on their left side.
     return true;
   }
   const Node& right = node.children[1];

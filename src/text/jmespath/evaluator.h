@@ -69,7 +69,7 @@ class Evaluator {
   std::vector<std::pair<std::string_view, JsonValue>> variables_;
 };
 
-// null, false, and what is empty.
+// JMESPath treats null, false and empty values as false.
 bool is_false(const JsonValue& value);
 std::string_view type_name(const JsonValue& value);
 

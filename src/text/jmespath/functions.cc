@@ -78,7 +78,7 @@ bool avg(Arguments in, Evaluator& evaluator, JsonValue& out) {
   return true;
 }
 
-// Numbers or texts; not comparable otherwise.
+// Compares two numbers or two texts. Other values can't be compared.
 bool is_less(const JsonValue& left, const JsonValue& right) {
   return left.is_number() ? left.as_number() < right.as_number() : left.as_text() < right.as_text();
 }
@@ -130,7 +130,7 @@ bool extreme_by(Arguments in, Evaluator& evaluator, JsonValue& out) {
 
 bool sort(Arguments in, Evaluator& evaluator, JsonValue& out) {
   std::vector<JsonValue> elements(in[0].value.as_array().begin(), in[0].value.as_array().end());
-  std::ranges::sort(elements, is_less);  // Equal ones look the same.
+  std::ranges::sort(elements, is_less);  // Equal elements are indistinguishable.
   out = evaluator.keep_array(elements);
   return true;
 }
@@ -145,7 +145,7 @@ bool sort_by(Arguments in, Evaluator& evaluator, JsonValue& out) {
   for (size_t i = 0; i < order.size(); ++i) order[i] = i;
   std::ranges::sort(order, [&](size_t l, size_t r) {
     if (is_less(keys[l], keys[r])) return true;
-    return l < r && !is_less(keys[r], keys[l]);  // Equal ones keep their order.
+    return l < r && !is_less(keys[r], keys[l]);  // The sort is stable.
   });
   std::vector<JsonValue> sorted;
   for (const size_t i : order) sorted.push_back(elements[i]);

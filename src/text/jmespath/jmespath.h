@@ -19,7 +19,7 @@ struct Node;
 
 class JmesPath {
  public:
-  // "SyntaxError: Expected TOKStar, received: TOKEOF", as Grafana Alloy says it.
+  // Errors are worded as in Grafana Alloy: "SyntaxError: Expected TOKStar, received: TOKEOF".
   static Result<JmesPath> compile(std::string_view expression);
 
   // Returns the result of the expression. It may share memory with the value and the expression.

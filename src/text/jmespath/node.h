@@ -12,29 +12,29 @@
 namespace alloy::jmespath {
 
 enum class NodeKind : unsigned char {
-  identity,          // The value itself; also @.
-  root,              // $
-  field,             // name
-  literal,           // json
-  index,             // [number]
-  slice,             // [a:b:c]
-  sub,               // left, right: what right finds in left
-  pipe,              // left, right: the same, also for null
-  projection,        // left, right: right of each element of left
-  value_projection,  // left, right: right of each member's value of left
-  filter,            // left, right, condition
-  flatten,           // left
+  identity,          // The current value, also written @.
+  root,              // The root of the document, written $.
+  field,             // The member called `name`.
+  literal,           // A JSON literal.
+  index,             // An array element: [number]
+  slice,             // An array slice: [a:b:c]
+  sub,               // Evaluates the right child on the left child's result.
+  pipe,              // Like `sub`, but also if the left result is null.
+  projection,        // Evaluates the right child on each element of the left.
+  value_projection,  // Evaluates the right child on each member value of the left.
+  filter,            // A projection whose third child is the condition.
+  flatten,           // Flattens the result of its only child.
   or_,
   and_,
   not_,
-  compare,     // operation
-  arithmetic,  // operation; one or two operands
-  list,        // [a, b]
-  hash,        // {name: a}: names
-  function,    // name(a, b)
-  reference,   // &a
-  let,         // names, their values, and last the expression
-  variable,    // $name
+  compare,     // The comparison is in `operation`.
+  arithmetic,  // Applies `operation` to one or two operands.
+  list,        // A multi-select list: [a, b]
+  hash,        // A multi-select hash {name: a}, with the keys in `names`.
+  function,    // A function call: name(a, b)
+  reference,   // An expression reference: &a
+  let,         // The children are the values of `names`, then the body.
+  variable,    // A variable reference: $name
 };
 
 struct Node {

@@ -10,7 +10,7 @@ namespace {
 constexpr int depth_max = 500;
 // A chain of operators makes a tree as deep as it is long.
 constexpr int operators_max = 2000;
-// Below it a token ends a projection.
+// A token with a lower binding power than this ends a projection.
 constexpr int projection_stop = 10;
 constexpr int power_flatten = 9;
 constexpr int power_star = 20;

@@ -16,7 +16,7 @@ struct Spelling {
   TokenKind kind;
 };
 
-// Longer ones first.
+// Longer spellings come first, so that they win over their prefixes.
 constexpr Spelling spellings[] = {
     {"[?", TokenKind::filter},
     {"[]", TokenKind::flatten},
@@ -48,9 +48,9 @@ constexpr Spelling spellings[] = {
     {"!", TokenKind::not_},
     {"=", TokenKind::assign},
     {"&", TokenKind::expression_reference},
-    {"\xe2\x88\x92", TokenKind::minus},  // U+2212
-    {"\xc3\x97", TokenKind::multiply},   // U+00D7
-    {"\xc3\xb7", TokenKind::divide},     // U+00F7
+    {"\xe2\x88\x92", TokenKind::minus},  // The minus sign U+2212.
+    {"\xc3\x97", TokenKind::multiply},   // The multiplication sign U+00D7.
+    {"\xc3\xb7", TokenKind::divide},     // The division sign U+00F7.
 };
 
 // The size of what lies between two delimiters, behind the first; a backslash protects what

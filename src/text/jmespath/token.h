@@ -13,8 +13,8 @@ enum class TokenKind : unsigned char {
   unknown,
   star,
   dot,
-  filter,   // [?
-  flatten,  // []
+  filter,   // The start of a filter: [?
+  flatten,  // The flatten operator: []
   left_parenthesis,
   right_parenthesis,
   left_bracket,

@@ -150,7 +150,7 @@ bool JsonParser::unescape_one(char*& out) {
   return true;
 }
 
-// At the first backslash. Control characters behind it pass, as they do in Grafana Alloy.
+// Decodes a string from its first backslash on. As in Grafana Alloy, control characters then pass.
 bool JsonParser::unescape(const char* start, std::string_view& into) {
   // The latest possible end of the text, because escapes are never shorter than their values.
   const char* close = next_;
@@ -225,7 +225,7 @@ bool JsonParser::number(JsonValue& into) {
   double value = 0;
   const auto [end, error] = std::from_chars(start, next_, value);
   if (error == std::errc::result_out_of_range) {
-    // Too small is nearly zero, too large is refused.
+    // A number that underflows becomes nearly zero; one that overflows is refused.
     value = std::strtod(std::string(start, next_).c_str(), nullptr);
     if (std::isinf(value)) return false;
   }
@@ -354,7 +354,7 @@ bool JsonParser::skip() {
       const char* start = next_;
       if (!skip_number(is_integer)) return false;
       if (next_ - start < 300 && is_integer) return true;
-      JsonValue unused;  // Numbers may be too large.
+      JsonValue unused;  // Parsed only to check that the number isn't too large.
       next_ = start;
       return number(unused);
     }
@@ -400,7 +400,7 @@ bool JsonSelection::add(std::span<const std::string> path) {
       node = &node->children.back();
       continue;
     }
-    // A value that is wanted itself, and once more as a part of it, or another time.
+    // A path can't be added twice, or together with a prefix of it.
     if (is_last || found->index >= 0) return false;
     node = &*found;
   }

@@ -33,7 +33,7 @@ class JsonSelection {
   friend class JsonParser;
   struct Node {
     std::string name;
-    int index = -1;  // -1: the values wanted are inside.
+    int index = -1;  // -1 if only values inside this one are wanted.
     std::vector<Node> children;
   };
 

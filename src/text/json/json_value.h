@@ -28,7 +28,7 @@ class JsonValue {
     made.number_ = value;
     return made;
   }
-  // An integer with more digits than a double is sure to keep. It borrows them, as a text does.
+  // Makes an integer with more digits than a double is sure to keep. The digits are borrowed.
   static JsonValue long_integer(std::string_view digits) {
     JsonValue made(JsonKind::number, digits.size());
     made.text_ = digits.data();
@@ -55,7 +55,7 @@ class JsonValue {
   bool is_array() const { return kind_ == JsonKind::array; }
   bool is_object() const { return kind_ == JsonKind::object; }
 
-  // Only for a value of the kind.
+  // Each accessor may only be called on a value of the matching kind.
   bool as_boolean() const { return boolean_; }
   double as_number() const { return size_ == 0 ? number_ : rounded(); }
   std::string_view as_text() const { return {text_, size_}; }
@@ -95,11 +95,12 @@ inline JsonValue JsonValue::object(std::span<const JsonMember> members) {
 }
 inline std::span<const JsonMember> JsonValue::as_object() const { return {members_, size_}; }
 
-// The output format of two Go libraries: 1e-7 and \b, or 1e-07 and \u0008.
+// The output formats of two Go libraries: encoding/json writes 1e-7 and \b, json-iterator 1e-07 and
+// \u0008.
 enum class JsonDialect : uint8_t { standard, json_iterator };
 
 struct JsonWriteOptions {
-  bool escapes_html = true;  // < > & as \u003c and so on.
+  bool escapes_html = true;  // Escapes <, > and & as \u003c and so on.
   // Without indent everything is in one line.
   std::string_view indent = {};
   JsonDialect dialect = JsonDialect::standard;

@@ -17,7 +17,7 @@ void LazyJson::append_later(size_t count, WriteItem write) {
 
 size_t LazyJson::written_bytes() const {
   size_t bytes = 0;
-  // What an item is written from may exist only for this text.
+  // Each item is counted, since its source data may be kept alive only for this text.
   constexpr size_t item_bytes = 512;
   for (const Part& part : parts_) bytes += sizeof part + part.text.size() + part.count * item_bytes;
   return bytes;

@@ -28,7 +28,7 @@ class LazyJson {
   std::string whole() const;
 
  private:
-  // The text comes before the items.
+  // A finished text, followed by items that are written on demand.
   struct Part {
     std::string text;
     size_t next = 0;

@@ -3,7 +3,7 @@
 namespace alloy {
 namespace {
 
-// Only the errors matter.
+// A Maker that builds no values, for when only the errors matter.
 struct Nothing {
   struct Value {};
   struct Member {

@@ -35,7 +35,7 @@ enum class JsonReader : unsigned char { standard, json_path };
 namespace json_errors {
 
 inline constexpr int json_depth_max = 1000;
-inline constexpr size_t fraction_digits_max = 17;  // With more, json_path gives the text.
+inline constexpr size_t fraction_digits_max = 17;  // json_path gives longer fractions as text.
 
 // The expected token for an error message, in the words of both dialects.
 struct Expected {

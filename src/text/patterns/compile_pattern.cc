@@ -52,7 +52,7 @@ uint64_t search_visits(const re2::RE2& pattern, size_t text_bytes) {
   return (text_bytes + 1) * (static_cast<uint64_t>(std::max(pattern.ProgramSize(), 0)) + copying);
 }
 
-// RE2's limit of memory doesn't cover these copies. With few groups, the limit of visits does.
+// RE2's memory limit omits copies of group positions. With few groups, the visit limit bounds them.
 uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
   constexpr uint64_t few_groups = 32;
   const uint64_t groups = groups_of(pattern);
@@ -74,7 +74,7 @@ std::unique_ptr<const re2::RE2> make_program(const std::string& source, uint64_t
   constexpr uint64_t room_min = 256 << 10;
   constexpr uint64_t crowded_room_min = 16 << 10;
   constexpr uint64_t room_per_source_byte = 2048;
-  constexpr uint64_t room_per_instruction = 512;  // With less, RE2 uses no cache at all.
+  constexpr uint64_t room_per_instruction = 512;  // With less per instruction, RE2 uses no cache.
   constexpr uint64_t few_rivals = 8;
   const auto shrunk = [&](uint64_t bytes) {
     return std::max(bytes * few_rivals / std::max(rivals, few_rivals), crowded_room_min);
@@ -113,7 +113,7 @@ std::shared_ptr<const re2::RE2> find_or_make_program(const std::string& source, 
   constexpr int large_instructions_min = 1000;
   constexpr unsigned copies_max = 11;
   static auto& in_use = *new PatternsInUse();  // Threads may compile while the program ends.
-  // Taking turns would give all users of a list with eleven patterns the same copies.
+  // The copy is chosen at random: round robin would give all users of 11 patterns the same copies.
   thread_local std::minstd_rand random;
   const std::string key = fmt::format("{} {}", bytes_max, source);
   const std::string key_of_copy = fmt::format("{}/{}", random() % copies_max, key);
@@ -161,7 +161,7 @@ std::shared_ptr<const re2::RE2> KeptPatterns::find(const Key& key) {
 void KeptPatterns::keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64_t bytes) {
   const EvaluationBudget* const budget = ThreadBudget::current();
   if (current_ == nullptr || budget == nullptr) return;
-  // The budget forgets a block's bytes after it, but these stay.
+  // The budget releases a block's bytes once it is evaluated, but kept patterns stay in memory.
   if (current_->bytes_ + bytes >
       std::min<uint64_t>(kept_pattern_bytes_max, budget->bytes_left() / 2))
     return;

@@ -13,7 +13,7 @@
 
 namespace alloy {
 
-// This is the default of RE2.
+// This is RE2's default memory limit for a pattern.
 inline constexpr int64_t pattern_bytes_usual = int64_t{8} << 20;
 
 // Ends the update of a component whose patterns pass their limit, or a second after `stop`. Like
@@ -47,7 +47,7 @@ class KeptPatterns {
   KeptPatterns(const KeptPatterns&) = delete;
   KeptPatterns& operator=(const KeptPatterns&) = delete;
 
-  using Key = std::pair<std::string, int64_t>;  // These are the arguments of compile_pattern().
+  using Key = std::pair<std::string, int64_t>;  // The source and the memory limit.
   // Returns null if the thread hasn't kept the pattern.
   static std::shared_ptr<const re2::RE2> find(const Key& key);
   static void keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64_t bytes);
@@ -64,8 +64,8 @@ class KeptPatterns {
 Result<std::shared_ptr<const re2::RE2>> compile_pattern(const std::string& source,
                                                         int64_t bytes_max = pattern_bytes_usual);
 
-// The same for a function of the language, which takes a recent pattern of the budget if it can.
-// Returns null if the budget is spent.
+// Like compile_pattern(), for functions of the configuration language. It reuses the budget's
+// recent patterns, and returns null if the budget is spent.
 std::shared_ptr<const re2::RE2> find_or_compile_pattern(const std::string& source,
                                                         EvaluationBudget& budget);
 

@@ -45,7 +45,7 @@ class DataPatternBudget {
   const Duration cpu_time_before_;
   EvaluationBudget budget_;
   const ThreadBudget charged_;
-  std::optional<Duration> searches_until_;  // This is a CPU time of the thread.
+  std::optional<Duration> searches_until_;  // A deadline in the thread's CPU time.
   bool has_large_pattern_ = false;
 };
 

@@ -40,7 +40,7 @@ size_t end_of_set(std::string_view pattern, size_t at) {
 // The positions of the first braces in a pattern, and of the commas at their top level.
 struct Braces {
   size_t begin = 0;
-  std::vector<size_t> cuts;  // Commas, and the closing brace at last.
+  std::vector<size_t> cuts;  // The positions of the commas, then of the closing brace.
 };
 
 Result<std::optional<Braces>> find_braces(std::string_view pattern) {
@@ -115,7 +115,7 @@ std::vector<std::string> parts_of(std::string_view path, bool is_absolute) {
   return parts;
 }
 
-// Only the last `**` ever has to take more: whatever an earlier one could take, it can take too.
+// Only the last `**` needs backtracking, since it can match whatever an earlier one could.
 bool matches_parts(std::span<const std::string> pattern, std::span<const std::string_view> path) {
   std::optional<std::span<const std::string>> after_star;
   std::span<const std::string_view> rest;
@@ -137,12 +137,11 @@ bool matches_parts(std::span<const std::string> pattern, std::span<const std::st
 
 struct Entry {
   std::string name;
-  unsigned char type;  // DT_DIR and so on.
+  unsigned char type;  // The d_type of readdir(), such as DT_DIR.
 };
 
 using Directory = std::unique_ptr<DIR, decltype([](DIR* directory) { ::closedir(directory); })>;
 
-// Walks the file system along one pattern.
 // Reports the error in errno, unless it only says that there is nothing under the path.
 void report_unreadable(const UnreadableHandler& handler, std::string_view action,
                        const std::string& path) {
@@ -186,7 +185,7 @@ class Walk {
   const FolderHandler& on_folder_;
   std::optional<Error> shortage_;
   std::vector<Identity> above_;  // Directories that the walk is in: links may lead round in a ring.
-  // It has the hash of the first path to each directory, for each number of parts that were left.
+  // The hash of the first path that led to each directory, per number of remaining pattern parts.
   std::map<std::pair<Identity, size_t>, size_t> first_paths_;
   size_t repeated_entries_ = 0;
   bool has_skipped_ = false;
@@ -230,7 +229,8 @@ Walk::Visit Walk::begin_visit(Identity identity, const std::string& directory, s
   const size_t path = std::hash<std::string>()(directory);
   const auto [first, is_new] = first_paths_.try_emplace({identity, parts_left}, path);
   if (is_new) return Visit::first;
-  if (first->second == path) return Visit::skipped;  // Several `**` can share a path in many ways.
+  // Several `**` can match one path in many ways.
+  if (first->second == path) return Visit::skipped;
   if (repeated_entries_ < repeated_entries_max) return Visit::repeated;
   if (!std::exchange(has_skipped_, true) && on_unreadable_) {
     on_unreadable_(directory, Error("too many links lead to the same folders, so further paths to "
@@ -277,11 +277,11 @@ void Walk::visit_any_depth(const std::string& directory, const std::vector<Entry
                            std::span<const std::string> pattern) {
   const bool is_last = pattern.size() == 1;
   if (is_last) {
-    const size_t size = directory == "/" ? 1 : directory.size() - 1;  // Without the last slash.
+    const size_t size = directory == "/" ? 1 : directory.size() - 1;  // Drops the last slash.
     found_.push_back(directory.empty() ? "." : directory.substr(0, size));
   } else {
     std::vector<Identity> above;
-    std::swap(above, above_);  // The same directory, for the next part of the pattern.
+    std::swap(above, above_);  // Re-entering this directory for the next part is no cycle.
     descend(directory, pattern.subspan(1));
     std::swap(above, above_);
   }
@@ -318,7 +318,7 @@ bool Glob::matches(std::string_view path) const {
 }
 
 bool Glob::covers(const std::string& path) const {
-  // Only a wildcard matches such a name.
+  // Only a wildcard matches the name "\x01", so it stands for any file in the folder.
   return matches(path) || matches(path + "/\x01");
 }
 

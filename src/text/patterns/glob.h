@@ -14,7 +14,7 @@
 
 namespace alloy {
 
-// Tells which files and folders a search leaves out without touching them; empty: none.
+// Tells whether a search must skip a file or folder without touching it. It may be empty.
 using PathFilter = std::function<bool(const std::string& path)>;
 
 // Is told of a folder that can't be searched or a file that can't be looked at, with its path.
@@ -52,11 +52,11 @@ class Glob {
 // The files that belong to one target of a component that follows files.
 struct FileQuery {
   std::string pattern;
-  std::string exclude;  // Another pattern; empty: none.
+  std::string exclude;  // A pattern of files to leave out; may be empty.
   // The maximum time since the last change; zero means no limit.
   Duration ignore_older_than = Duration::zero();
   PathFilter is_off_limits = {};
-  UnreadableHandler on_unreadable = {};  // It hears nothing of what is excluded.
+  UnreadableHandler on_unreadable = {};  // Not called for excluded paths.
   FolderHandler on_folder = {};
   std::function<void(const std::string& path, int64_t size)> on_too_old = {};
 };

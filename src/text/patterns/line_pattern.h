@@ -15,10 +15,9 @@ class LinePattern {
  public:
   static Result<LinePattern> create(std::string_view pattern);
 
-  // In their order, without those called "_".
+  // Returns the names of the captures in order, without those called "_".
   const std::vector<std::string>& names() const { return names_; }
-  // Fills in the texts of the captures; how many were found before the text ended, or didn't go on
-  // as the pattern does.
+  // Fills in the captures. Returns how many were found before the text ended or stopped matching.
   size_t match(std::string_view text, std::span<std::string_view> captures) const;
 
  private:

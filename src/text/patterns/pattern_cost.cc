@@ -59,7 +59,7 @@ Repeat read_repeat(std::string_view text) {
 // place. That is taken to be all of them, as in a?a?a? or a.*|b.*|c.*.
 uint64_t flattening_steps(std::string_view source) {
   constexpr uint64_t pairs_per_step = 600;
-  constexpr uint64_t optional_parts_max = 2'000'000;  // No more fit into the largest program.
+  constexpr uint64_t optional_parts_max = 2'000'000;  // No RE2 program has more optional parts.
   uint64_t optional = 0;
   uint64_t alternatives = 0;
   uint64_t copies_of_group = 1;

@@ -9,7 +9,7 @@ namespace alloy {
 
 struct PatternCost {
   uint64_t bytes = 0;
-  uint64_t steps = 0;  // They are those of an EvaluationBudget.
+  uint64_t steps = 0;  // Steps as an EvaluationBudget counts them.
 };
 
 PatternCost estimate_cost(std::string_view source);

@@ -14,7 +14,7 @@ class RE2;
 
 namespace alloy {
 
-// It is thread-safe.
+// A thread-safe table of the compiled patterns that are in use.
 class PatternsInUse {
  public:
   std::shared_ptr<const re2::RE2> find(const std::string& key) {

@@ -69,7 +69,7 @@ Template::Template(std::string_view text, const re2::RE2& expression) {
       if (found != groups.end()) group = found->second;
     }
     if (group > expression.NumberOfCapturingGroups()) group = -1;
-    group_max_ = std::max(group_max_, std::max(group, 0));  // Not constant even if it is empty.
+    group_max_ = std::max(group_max_, std::max(group, 0));  // Even an unknown group is a reference.
     if (group >= 0) parts_.push_back({.text = {}, .group = group});
   }
 }

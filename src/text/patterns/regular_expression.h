@@ -27,7 +27,7 @@ class Template {
 
   // Appends the text with the groups of a match filled in.
   void expand(std::span<const std::string_view> groups, std::string& out) const;
-  // Without any reference.
+  // Tells whether the replacement refers to no group.
   bool is_constant() const { return group_max_ < 0; }
   // The highest group that is referred to; -1 for none.
   int group_max() const { return group_max_; }
@@ -35,7 +35,7 @@ class Template {
  private:
   struct Part {
     std::string text;
-    int group = -1;  // -1: the text.
+    int group = -1;  // -1 if this part is the literal `text`.
   };
   void add_text(std::string_view text);
 
@@ -48,13 +48,14 @@ class RegularExpression {
   // Matches only the empty text.
   RegularExpression();
   static Result<RegularExpression> create(std::string_view source);
-  // For constants of our own.
+  // Compiles one of the program's own constant patterns, which must be valid.
   static RegularExpression known(std::string_view source);
 
   const std::string& source() const { return source_; }
   // Tells whether the whole text matches.
   bool matches(std::string_view text) const;
-  // The same with the groups, of which at least `groups.size() - 1` exist; group 0 is the text.
+  // Like matches(), but fills `groups`, where 0 is the whole text. The pattern must have enough
+  // groups.
   bool match(std::string_view text, std::span<std::string_view> groups) const;
   const re2::RE2& expression() const { return *expression_; }
   int group_count() const;

@@ -94,7 +94,7 @@ Result<std::string> as_re2(std::string_view source, std::vector<std::string>& na
       if (rest.starts_with("[:") && i < last_name_end) size = rest.find(":]") + 2;
     } else if (rest[0] == '[') {
       in_class = true;
-      // A bracket at the front is one of the class.
+      // A "]" at the start of a class is a literal member of it.
       size = rest.starts_with("[^]") ? 3 : rest.starts_with("[]") || rest.starts_with("[^") ? 2 : 1;
     } else if (const std::string_view name = group_name(rest); !name.empty()) {
       out += known.insert(name).second ? "(?P<" + std::string(name) + ">" : "(";

@@ -67,7 +67,7 @@ class SearchExpression {
 
  private:
   SearchExpression() = default;
-  // In valid UTF-8, at or behind `start`.
+  // Searches a text that is valid UTF-8, from `start` on.
   bool search_valid(std::string_view text, size_t start, std::span<std::string_view> groups) const;
   static size_t step(std::string_view text, size_t at);
 
@@ -76,7 +76,7 @@ class SearchExpression {
   std::vector<std::string> names_;
 };
 
-// A backslash in front of what has a meaning in expressions.
+// Puts a backslash before each character that is special in regular expressions.
 std::string quote_regexp(std::string_view text);
 
 }  // namespace alloy

@@ -1,4 +1,4 @@
-// Limits for templates that a stranger has written, such as those of the stage tester.
+// Limits for untrusted templates, such as those of the stage tester.
 #pragma once
 
 #include <cstddef>

@@ -65,7 +65,7 @@ bool index(Arguments in, Value& out, Failure& failure) {
 bool print(Arguments in, Value& out, Failure&) {
   std::string text;
   for (size_t i = 0; i < in.size(); ++i) {
-    // Blanks only between operands that are no texts.
+    // A blank is only put between two operands if neither is a text.
     if (i > 0 && !in[i].is_text() && !in[i - 1].is_text()) text += ' ';
     append_value(in[i], text);
   }

@@ -77,12 +77,12 @@ bool camel_case(Arguments in, Value& out, Failure&) {
   size_t i = 0;
   while (i < letters.size() && is_connector(letters[i])) made.push_back(letters[i++]);
   bool is_start = true;       // True at the start of a word.
-  bool is_upper_run = false;  // Capitals from its start on, which become small.
+  bool is_upper_run = false;  // The word has only had capitals; they are lowercased.
   for (; i < letters.size(); ++i) {
     const char32_t c = letters[i];
     if (is_connector(c)) {
       const bool is_last = i + 1 == letters.size();
-      // One connector joins; more of them, and those at the end, stay.
+      // A single separator is dropped. Further ones, and those at the end, are kept.
       if (is_last || is_connector(letters[i + 1])) made.push_back(c);
       is_start = true;
       continue;
@@ -101,7 +101,7 @@ bool camel_case(Arguments in, Value& out, Failure&) {
   return give(encoded(made), out);
 }
 
-// Symbols are words of their own, other than punctuation.
+// Unlike punctuation, symbols count as words of their own.
 bool is_symbol(char32_t c) {
   return c < 0x80 && std::string_view("$+<=>^`|~").contains(static_cast<char>(c));
 }

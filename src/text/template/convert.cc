@@ -22,7 +22,7 @@ int64_t to_integer(const Value& value) {
     default:
       return 0;
   }
-  // Decimals don't count.
+  // The digits after the decimal point are ignored.
   std::string_view text = value.as_text();
   const size_t point = text.find('.');
   if (point != std::string_view::npos) {

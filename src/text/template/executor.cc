@@ -12,7 +12,7 @@ namespace alloy::go_template {
 namespace {
 
 constexpr int depth_max = 1000;
-// Templates make one value of one line.
+// The limit for a template's output, which is only one value for one log line.
 constexpr size_t out_max = size_t{16} << 20;
 // The limit for the steps of loops and the sizes of function arguments. It keeps every template
 // below a second.
@@ -212,7 +212,7 @@ bool Executor::range_step(const Node& node, const Value& key, const Value& eleme
 bool Executor::range(const Node& node, const Value& dot) {
   const size_t variables = variables_.size();
   Value value;
-  // The variables are those of the elements, not of the whole.
+  // The pipeline's variables are bound to each element, not to the whole collection.
   bool is_fine = true;
   for (size_t i = 0; i < node.pipeline.commands.size() && is_fine; ++i) {
     Value next;
@@ -445,7 +445,7 @@ bool Executor::function(const Function& function, Operands rest, const Value& do
                       only_copies = joins || only_looks_up(function)](std::span<const Value> read) {
       return only_copies ? spend_on_copies(read) : spend_on(read);
     };
-    // `set` searches its value for the map.
+    // `set` costs extra, since it searches the value for the map itself to prevent cycles.
     is_fine = is_fine && pay(values) && (function.name != "set" || spend_on({&values.back(), 1})) &&
               (joins || allows(function, values)) && function.call(values, out, failure_) &&
               pay({&out, 1});

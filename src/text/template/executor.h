@@ -59,12 +59,12 @@ class Executor {
   bool convert(const Function& function, std::vector<Value>& values,
                const std::vector<const Operand*>& operands);
   bool fail(std::string message) { return failure_(std::move(message)); }
-  // Counts what has been done so far; false when that is more than one line is worth.
+  // Charges the work done so far. Returns false once it exceeds the limit for one log line.
   bool spend(size_t work);
   bool spend_on(std::span<const Value> values);
   // Pays only for texts, because a copy of a list or map shares its elements.
   bool spend_on_copies(std::span<const Value> values);
-  // Pays for the largest result that a stranger's call can have, before it is made.
+  // Charges in advance for the largest result that a call in an untrusted template can have.
   bool allows(const Function& function, std::span<const Value> values);
   bool refuse(std::string why);
 

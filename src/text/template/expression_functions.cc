@@ -16,7 +16,7 @@ namespace {
 
 constexpr size_t remembered_max = 64;
 
-// Functions know nothing of the execution that calls them, so it collects this after each call.
+// Functions can't reach the execution that calls them, so it collects this time after each call.
 thread_local Duration unpaid_compiling_time{};
 
 std::optional<SearchExpression> compiled(const std::string& source, Failure& failure) {

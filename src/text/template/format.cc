@@ -19,7 +19,7 @@ struct Verb : go_format::FormatFlags {
   char letter = 'v';
 };
 
-// %!d(string=x)
+// Writes Go's error text for a wrong verb, such as %!d(string=x).
 void bad_verb(const Value& value, char letter, std::string& out) {
   out += "%!";
   out += letter;
@@ -105,7 +105,7 @@ bool format_text(std::string_view text, Verb verb, std::string& out) {
       return true;
     case 'x':
     case 'X':
-      verb.sharp = verb.has_precision = false;  // Neither has an effect here.
+      verb.sharp = verb.has_precision = false;  // # and a precision have no effect here.
       append_hex_text(out, verb, text, verb.letter);
       return true;
     default:
@@ -138,7 +138,7 @@ void format_value(const Value& value, const Verb& verb, std::string& out) {
       is_fine = format_text(value.as_text(), verb, out);
       break;
     case Kind::list:
-      // Each element with the same verb.
+      // Each element is formatted with the same verb.
       out += '[';
       for (size_t i = 0; i < value.as_list().size(); ++i) {
         if (i > 0) out += ' ';
@@ -197,7 +197,7 @@ class Formatter {
   }
 
  private:
-  // [2] chooses an argument.
+  // An index such as [2] chooses an argument.
   void argument_index() {
     if (!rest_.starts_with('[')) return;
     const size_t end = rest_.find(']');
@@ -258,7 +258,8 @@ class Formatter {
     }
     verb.letter = rest_[0];
     rest_.remove_prefix(1);
-    if (verb.letter == 'v') verb.plus = false;  // It means the names of fields then.
+    // In %+v, the plus asks for field names, not a sign.
+    if (verb.letter == 'v') verb.plus = false;
     if (verb.letter == '%') {
       out_ += '%';
       return;

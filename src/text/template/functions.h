@@ -17,19 +17,19 @@ using Arguments = std::span<const Value>;
 struct Failure {
   std::string message;
   bool is_at_limit = false;
-  // For return statements.
+  // Records the message and returns false, for use in return statements.
   bool operator()(std::string text) {
     message = std::move(text);
     return false;
   }
-  // The same for input that is right, but larger than this program allows.
+  // Records a failure for input that is valid, but larger than this program allows.
   bool at_limit(std::string text) {
     is_at_limit = true;
     return (*this)(std::move(text));
   }
 };
 
-// For return statements, as Failure: the result of a function that succeeds.
+// Stores a function's result and returns true, for use in return statements.
 inline bool give(std::string text, Value& out) {
   out = Value::text(std::move(text));
   return true;

@@ -92,7 +92,7 @@ size_t growth_of(const Function& function, Arguments in, size_t enough) {
     const int64_t blanks = std::clamp<int64_t>(in[0].as_integer().value, 0, 1 << 20);
     return count_matches(text(1), "\n") * static_cast<size_t>(blanks);
   }
-  // These compare each element with each argument, which costs like a copy of it.
+  // These functions compare each element with each argument, which costs as much as copying it.
   if ((name == "without" || name == "mustWithout") && in[0].is_list())
     return in[0].as_list().size() * (in.size() - 1) * bytes_of_a_value;
   if ((name == "pick" || name == "omit") && in[0].kind() == Kind::map)

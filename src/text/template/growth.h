@@ -22,7 +22,7 @@ bool only_joins(const Function& function, Arguments values);
 
 // Returns an upper bound for the bytes of a result that can be far larger than the arguments, or 0.
 size_t growth_of(const Function& function, Arguments in, size_t enough);
-// The same for regexReplaceAll, whose matches are counted if they could make much.
+// Like growth_of(), for regexReplaceAll. It counts the matches if the result could be large.
 size_t growth_of_replacement(Arguments in);
 // Returns the steps for the patterns that functions have compiled on this thread since the last
 // call.

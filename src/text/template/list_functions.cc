@@ -92,7 +92,7 @@ bool compact(Arguments in, Value& out, Failure& failure) {
 bool unique(Arguments in, Value& out, Failure& failure) {
   if (!in[0].is_list()) return no_list("find uniq on", in[0], failure);
   List elements;
-  List others;  // No texts, and so compared one by one.
+  List others;  // Non-text elements, which are compared one by one.
   std::unordered_set<std::string_view> texts;
   for (const Value& element : in[0].as_list()) {
     const bool is_new =

@@ -20,19 +20,19 @@ struct Operand {
     boolean,
     text,
     number,
-    field,     // .a.b: names
-    variable,  // $x.a: the first name is the variable's
-    chain,     // (pipeline).a: names, of the inner pipeline
-    pipeline,  // (pipeline)
-    function,  // name
+    field,     // A path of fields such as .a.b, stored in `names`.
+    variable,  // A variable such as $x.a; the first name is the variable's.
+    chain,     // Fields of an inner pipeline's result: (pipeline).a
+    pipeline,  // A pipeline in parentheses.
+    function,  // The name of a function.
   };
   Kind kind = Kind::dot;
   std::vector<std::string> names;
   const Function* function = nullptr;
   Value constant;
-  bool is_ideal_integer = false;  // Numbers.
+  bool is_ideal_integer = false;  // Only set for number constants.
   bool is_ideal_float = false;
-  std::vector<struct Pipeline> pipeline;  // At most one.
+  std::vector<struct Pipeline> pipeline;  // Holds at most one inner pipeline.
 };
 
 struct Command {
@@ -41,7 +41,7 @@ struct Command {
 
 struct Pipeline {
   std::vector<Command> commands;
-  std::vector<std::string> variables;  // Declared, or assigned.
+  std::vector<std::string> variables;  // The variables that it declares or assigns.
   bool is_assignment = false;
   int line = 0;
 };
@@ -49,7 +49,7 @@ struct Pipeline {
 struct Node {
   enum class Kind : uint8_t { text, action, if_, with, range, call, break_, continue_ };
   Kind kind = Kind::text;
-  std::string text;  // Or the name of the template that is called.
+  std::string text;  // The literal text, or the name of the called template.
   bool has_pipeline = true;
   Pipeline pipeline;
   std::vector<Node> body;

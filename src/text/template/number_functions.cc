@@ -129,7 +129,7 @@ bool to_decimal(Arguments in, Value& out, Failure&) {
   return give(parse_integer(to_text(in[0]), 8).value_or(0), out);
 }
 
-// Returns nothing if they are too many.
+// Returns nothing if the list of numbers would be too long.
 std::optional<List> steps(int64_t start, __int128 stop, int64_t step) {
   List numbers;
   if (step == 0 || (stop < start) != (step < 0)) return numbers;

@@ -240,7 +240,7 @@ Result<> Parser::block(std::vector<Node>& into) {
   return {};
 }
 
-// $x := or $x = or, for a range, $i, $x :=
+// Parses the start of a pipeline: `$x :=`, `$x =`, or `$i, $x :=` in a range.
 Result<> Parser::declarations(Pipeline& into, std::string_view context) {
   while (peek().kind == TokenKind::variable) {
     const TokenKind behind = tokens_[next_ + 1].kind;
@@ -258,7 +258,7 @@ Result<> Parser::declarations(Pipeline& into, std::string_view context) {
     }
     return error("too many declarations in " + std::string(context), peek().line);
   }
-  // Go only notices while it executes that one was never declared.
+  // As in Go, assigning to an undeclared variable only fails at execution.
   for (const std::string& name : into.variables) variables_.push_back(name);
   return {};
 }

@@ -21,7 +21,7 @@ struct Program;
 class TextTemplate {
  public:
   TextTemplate() = default;
-  // "template: pipeline_template:1: function \"nope\" not defined"
+  // Errors read like "template: pipeline_template:1: function \"nope\" not defined".
   static Result<TextTemplate> parse(std::string_view text);
 
   const std::string& text() const { return text_; }
@@ -30,7 +30,7 @@ class TextTemplate {
   Result<> execute(const go_template::Data& data, std::string& out,
                    go_template::Allowance* allowance = nullptr,
                    size_t* shared_steps = nullptr) const;
-  // The same for a "." whose members aren't only texts.
+  // Like execute() above, for a "." whose members aren't all texts.
   Result<> execute(const go_template::Value& dot, std::string& out,
                    go_template::Allowance* allowance = nullptr,
                    size_t* shared_steps = nullptr) const;
@@ -41,7 +41,7 @@ class TextTemplate {
 
  private:
   std::string text_;
-  std::shared_ptr<const go_template::Program> program_;  // Null: empty.
+  std::shared_ptr<const go_template::Program> program_;  // Null for an empty template.
 };
 
 template <>

@@ -8,7 +8,7 @@
 namespace alloy::go_template {
 namespace {
 
-constexpr int64_t zero_time = -62135596800;  // 0001-01-01, Go's zero.
+constexpr int64_t zero_time = -62135596800;  // Go's zero time, 0001-01-01.
 
 ZonedTime now() {
   const int64_t nanoseconds = real_clock().wall().time_since_epoch().count();
@@ -17,7 +17,7 @@ ZonedTime now() {
           .zone = TimeZone::local()};
 }
 
-// Times, and numbers of seconds; anything else is now.
+// Accepts times and Unix seconds. Any other value means the current time.
 ZonedTime time_of(const Value& value) {
   if (value.kind() == Kind::time) return value.as_time();
   if (value.is_integer()) return {.seconds = value.as_integer().value};

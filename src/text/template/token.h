@@ -11,21 +11,21 @@ enum class TokenKind : unsigned char {
   end,      // The end of the template.
   error,    // The text says what is wrong.
   plain,    // Text outside of actions.
-  open,     // {{
-  close,    // }}
-  name,     // A function.
-  keyword,  // if, range, …
+  open,     // The start of an action: {{
+  close,    // The end of an action: }}
+  name,     // The name of a function.
+  keyword,  // A keyword such as `if` or `range`.
   boolean,
   nil,
   dot,
-  field,     // .name
-  variable,  // $name
-  number,    // Also 'c'.
-  string,    // "…" or `…`
+  field,     // A field access: .name
+  variable,  // A variable: $name
+  number,    // A number, or a character constant such as 'c'.
+  string,    // A string literal: "…" or `…`
   pipe,
   comma,
-  assign,   // =
-  declare,  // :=
+  assign,   // The assignment sign =
+  declare,  // The declaration sign :=
   left_parenthesis,
   right_parenthesis,
   other,  // Some other character.

@@ -50,11 +50,11 @@ using Map = std::map<std::string, Value>;
 
 struct ListValue {
   std::shared_ptr<List> elements;
-  std::string_view type;  // "[]interface {}"
+  std::string_view type;  // The Go type name, such as "[]interface {}".
 };
 struct MapValue {
   std::shared_ptr<Map> members;
-  std::string_view type;  // "map[string]interface {}"
+  std::string_view type;  // The Go type name, such as "map[string]interface {}".
 };
 
 enum class Kind : uint8_t {
@@ -103,10 +103,10 @@ class Value {
   bool is_text() const { return kind() == Kind::text; }
   bool is_integer() const { return kind() == Kind::integer; }
   bool is_list() const { return kind() == Kind::list; }
-  // A map, or the data as one.
+  // Tells whether the value is a map, or the template's data, which acts as one.
   bool is_map() const { return kind() == Kind::map || kind() == Kind::data; }
 
-  // Only for a value of the kind.
+  // Each accessor may only be called on a value of the matching kind.
   bool as_boolean() const { return std::get<bool>(content_); }
   const Integer& as_integer() const { return std::get<Integer>(content_); }
   double as_floating() const { return std::get<double>(content_); }
@@ -118,7 +118,7 @@ class Value {
   Duration as_duration() const { return std::get<Duration>(content_); }
   const Version& as_version() const { return std::get<Version>(content_); }
 
-  // A map with everything that the data has; the value itself otherwise.
+  // Converts the template's data into a full map. Other values are returned unchanged.
   Value whole() const;
   // Return the same as reflect's Type.String() and Kind.String().
   std::string type_name() const;

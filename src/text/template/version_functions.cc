@@ -51,7 +51,7 @@ std::optional<Version> parse_version(std::string_view text) {
 
 int compare_prereleases(const std::string& left, const std::string& right) {
   if (left == right) return 0;
-  // A version without one comes after those with one.
+  // A version without a prerelease sorts after those that have one.
   if (left.empty() || right.empty()) return left.empty() ? 1 : -1;
   const auto l = split_text(left, ".", -1);
   const auto r = split_text(right, ".", -1);

@@ -1,11 +1,11 @@
-// coalesce: the first argument that says anything.
+// Defines coalesce, which returns the first argument that isn't empty.
 #include "values/secret.h"
 #include "values/stdlib/library.h"
 
 namespace alloy::stdlib {
 namespace {
 
-// Null, zero, and everything without content.
+// Null, zero and all values without content count as empty.
 bool is_empty(const Value& value) {
   switch (value.type()) {
     case ValueType::null:

@@ -36,11 +36,11 @@ class CombinedArray final : public MeasuredArray {
  private:
   struct Element {
     Value left;
-    Value right;  // It is null if the left one is the whole element.
+    Value right;  // Null if `left` is the whole element.
   };
   bool add(Element element, ValueSize size, EvaluationBudget& budget);
 
-  std::deque<Element> elements_;  // A vector would take thrice their size while it grows.
+  std::deque<Element> elements_;  // A vector would take three times the memory while growing.
   ValueSize size_{.bytes = value_overhead_bytes, .depth = 1};
 };
 
@@ -54,7 +54,7 @@ bool CombinedArray::add(Element element, ValueSize size, EvaluationBudget& budge
 }
 
 bool CombinedArray::add_joined(const Value& left, const Value& right, EvaluationBudget& budget) {
-  // Nobody pays for at(), so it only makes small objects.
+  // at() isn't charged to any budget, so only small objects are left for it to build.
   constexpr size_t deferred_members_max = 256;
   const uint64_t bytes_before = budget.bytes();
   ObjectBuilder both(budget);
@@ -186,11 +186,11 @@ CallResult combine_maps(Arguments arguments, EvaluationBudget& budget) {
   const auto combination = read_combination(arguments, budget);
   if (!combination) return std::unexpected(combination.error());
   const auto& [lefts, rights, conditions, keeps_unmatched] = *combination;
-  using Candidates = std::vector<std::pair<size_t, Value>>;  // Each has its index on the right.
+  using Candidates = std::vector<std::pair<size_t, Value>>;  // Objects with their right-side index.
   std::unordered_map<size_t, Candidates> rights_by_hash;
   for (size_t i = 0; i < rights->size() && !budget.is_spent(); ++i) {
     const Value right = rights->at(i);
-    if (budget.is_spent()) break;  // A list that makes its elements has given null.
+    if (budget.is_spent()) break;  // Past the budget, a lazy list gives null.
     if (const auto hash = joining_hash(*glance_at(right, budget), *conditions, budget))
       rights_by_hash[*hash].emplace_back(i, right);
   }

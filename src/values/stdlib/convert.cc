@@ -28,7 +28,7 @@ Converted<std::string> to_spelling(const Value& value) {
   return to_text(value);
 }
 
-// A secret stays one.
+// A secret is returned unchanged, so it stays secret.
 CallResult convert_to_string(const Value& value, EvaluationBudget& budget) {
   if (value.secret() != nullptr) return ChargedValue::existing(value);
   auto text = to_spelling(value);
@@ -36,7 +36,7 @@ CallResult convert_to_string(const Value& value, EvaluationBudget& budget) {
   return copy_text(budget, *text);
 }
 
-// The two that read a text ignore blanks around it, such as the line end of a file.
+// The conversions from text ignore surrounding blanks, such as the line end of a file.
 CallResult convert_to_number(const std::string& text, EvaluationBudget&) {
   std::string_view digits = trim(text);
   const bool is_negative = digits.starts_with('-');

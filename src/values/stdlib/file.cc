@@ -14,7 +14,7 @@ CallResult path_join(Texts arguments, EvaluationBudget& budget) {
     if (!joined.empty()) joined += '/';
     joined += part;
   }
-  // Cleaning keeps two lists of the parts.
+  // Normalising the path takes memory for two lists of its parts.
   const auto parts = static_cast<uint64_t>(std::ranges::count(joined, '/'));
   return ChargedValue::make(budget, joined.size() + 2 * parts * sizeof(std::string_view), [&] {
     return Value::string(joined.empty() ? "" : shortest_path(joined));

@@ -87,7 +87,7 @@ class ValuePrinter {
   void print_array(const Array& array, char32_t verb);
   void print_object(const Object& object, char32_t verb);
   void print_inner(const Value& value, char32_t verb);
-  // %!verb(type=value)
+  // Writes Go's error text for a wrong verb: %!verb(type=value)
   void print_bad_verb(const Value& value, char32_t verb);
 
   std::string& out_;

@@ -15,7 +15,7 @@
 namespace alloy::stdlib {
 namespace {
 
-// Further results cost so many steps each, which bounds their memory.
+// Results beyond the first million cost extra steps, which bounds their memory.
 constexpr size_t cheap_results_max = 1'000'000;
 constexpr size_t steps_per_further_result = 8;
 
@@ -145,7 +145,7 @@ void Finder::follow(const JsonStep::Keys& keys, const Value& value, std::vector<
   }
 }
 
-// In bytes for texts; nothing for what has no length.
+// Returns the length, in bytes for texts, or nothing if the value has no length.
 std::optional<Value> length_of(const Value& value) {
   size_t length = 0;
   if (value.is_array()) {

@@ -18,14 +18,14 @@ struct JsonFilter;
 
 // One step of a path.
 struct JsonStep {
-  struct All {};      // .* or [*]
-  struct Descend {};  // ..: the value and everything below it
-  struct Slice {      // [start:end:step]
+  struct All {};      // The wildcard .* or [*]
+  struct Descend {};  // The step `..` selects the value and everything below it.
+  struct Slice {      // An array slice: [start:end:step]
     int64_t start = 0;
     std::optional<int64_t> end;
     int64_t step = 1;
   };
-  struct Filter {  // [?…]
+  struct Filter {  // A filter: [?…]
     std::shared_ptr<const JsonFilter> condition;
   };
   using Key = std::variant<std::string, int64_t>;
@@ -46,28 +46,28 @@ struct JsonFilter {
     literal,
     nothing,  // The result of a path that leads nowhere.
     path,
-    chain,   // Operands that `operators` join from left to right. A long one isn't a deep tree.
-    either,  // ||
-    both,    // &&
-    none,    // !
+    chain,   // Operands that `operators` join from left to right, stored flat to avoid deep trees.
+    either,  // The operator ||
+    both,    // The operator &&
+    none,    // The operator !
     equal,
     not_equal,
     less,
     less_equal,
     greater,
     greater_equal,
-    matches,  // =~
+    matches,  // The regular expression operator =~
     in,
-    empty,   // x empty true
-    exists,  // x exists true
+    empty,   // The test `x empty true`.
+    exists,  // The test `x exists true`.
     add,
     subtract,
     multiply,
     divide,
-    length,       // length(x)
-    count,        // count(x)
-    match_whole,  // match(x, y)
-    search,       // search(x, y)
+    length,       // The function length(x).
+    count,        // The function count(x).
+    match_whole,  // The function match(x, y).
+    search,       // The function search(x, y).
   };
 
   Kind kind = Kind::literal;

@@ -17,7 +17,7 @@ constexpr int depth_max = 100;  // The maximum depth of parentheses, and of filt
 struct Operator {
   std::string_view token;
   Kind kind;
-  int precedence;  // Higher ones bind tighter.
+  int precedence;  // A higher precedence binds tighter.
 };
 
 // The longest token comes first if several begin in the same way.
@@ -87,7 +87,7 @@ class PathParser {
     skip_blanks();
     return take(token);
   }
-  // Guards what calls itself against texts that nest without an end.
+  // Limits the recursion depth, for texts that nest without end.
   Result<> enter() {
     if (++depth_ > depth_max) return fail_here("too many nested filters");
     return {};
@@ -117,7 +117,7 @@ Result<JsonPath> PathParser::read_path() {
   JsonPath path;
   path.is_empty = at_ == text_.size();
   path.is_relative = is_at('@');
-  bool may_be_name = !take("$") && !take("@");  // Also without a dot: at the start and behind "..".
+  bool may_be_name = !take("$") && !take("@");  // No dot is needed at the start or after "..".
   while (at_ < text_.size()) {
     JsonStep step;
     if (take("..")) {
@@ -268,7 +268,7 @@ Result<JsonFilter> PathParser::read_operand() {
     TRY(JsonPath path, read_path());
     return JsonFilter{.kind = Kind::path, .path = std::move(path)};
   }
-  if (is_at_quote() || is_at('/')) {  // Between slashes, it is a regular expression.
+  if (is_at_quote() || is_at('/')) {  // A text between slashes is a regular expression.
     const bool is_pattern = is_at('/');
     const size_t start = at_ + 1;
     TRY(std::string text, read_quoted());
@@ -282,7 +282,7 @@ Result<JsonFilter> PathParser::read_operand() {
 }
 
 Result<JsonFilter> PathParser::read_number() {
-  // Signs belong to the search, so without a limit it would pass a whole sum at each of its terms.
+  // The scan accepts signs, so without a limit it would read a whole sum again for each term.
   constexpr size_t number_bytes_max = 400;
   const std::string_view rest = text_.substr(at_, number_bytes_max);
   const size_t size = std::min(rest.find_first_not_of("+-.0123456789eE"), rest.size());
@@ -300,7 +300,7 @@ Result<JsonFilter> PathParser::read_number() {
   return JsonFilter{.literal = Value::floating(value)};
 }
 
-// ['a', 'b'], what `in` looks into.
+// Reads a list such as ['a', 'b'], the right operand of `in`.
 Result<JsonFilter> PathParser::read_list() {
   std::vector<Value> elements;
   if (!take_token("]")) {

@@ -26,7 +26,7 @@ class Parts {
   explicit Parts(std::string_view container) : text_(container) {}
 
   std::optional<std::string_view> next() {
-    ++at_;  // The bracket or the comma.
+    ++at_;  // Skips the bracket or the comma.
     const size_t begin = at_;
     int depth = 0;
     for (; at_ < text_.size(); ++at_) {

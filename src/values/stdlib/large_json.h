@@ -8,7 +8,7 @@
 
 namespace alloy::stdlib {
 
-// Below, values are made at once.
+// Smaller texts are decoded into values at once.
 inline constexpr size_t large_json_size = size_t{64} << 10;
 
 // The text must be valid JSON.

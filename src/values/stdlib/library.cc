@@ -85,7 +85,7 @@ class TextFunction final : public Function {
   }
 
  private:
-  std::optional<size_t> count_;  // None: any number.
+  std::optional<size_t> count_;  // Unset if any number of arguments is allowed.
   Call call_;
 };
 
@@ -139,8 +139,8 @@ namespace {
 
 struct OldName {
   std::string_view name;
-  std::string_view scope;   // The namespace it moved to,
-  std::string_view member;  // and what it is called there.
+  std::string_view scope;   // The namespace that the function moved to.
+  std::string_view member;  // The function's name in that namespace.
 };
 
 constexpr std::array<OldName, 16> old_names = {{{"env", "sys", "env"},

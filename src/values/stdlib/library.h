@@ -23,7 +23,7 @@ Value function(CallResult (*call)(Arguments, EvaluationBudget&),
                Function::Arguments how = Function::Arguments::all);
 // A function that takes `count` strings, to which the arguments are converted.
 Value text_function(size_t count, CallResult (*call)(Texts, EvaluationBudget&));
-// One that takes any number of strings.
+// Makes a function that takes any number of strings.
 Value text_function(CallResult (*call)(Texts, EvaluationBudget&));
 
 // Returns the text in place of an optional secret that isn't secret, such as the content of a file.
@@ -78,7 +78,7 @@ Value sys_namespace();
 // The functions that are in no namespace.
 Value coalesce_function();
 Value json_path_function();
-// Objects of such functions, none of which Grafana Alloy has.
+// Each returns an object of top-level functions that Grafana Alloy doesn't have.
 Value collection_functions();
 Value conversion_functions();
 Value list_functions();

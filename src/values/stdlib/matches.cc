@@ -23,12 +23,12 @@ struct Matches::Search {
   Pattern pattern;
   Wanted wanted;
   size_t groups;
-  std::string_view text;  // The caller owns it, or else `copy`.
-  std::string copy = {};  // Only a search that runs aside has one.
+  std::string_view text;  // Points to the caller's text or to `copy`.
+  std::string copy = {};  // Only used by a search on a separate thread.
   size_t from = 0;
   size_t last_end = SIZE_MAX;
 
-  // These are the results of a round.
+  // The next fields hold the results of one round of the search.
   size_t count = 0;
   std::vector<re2::StringPiece> found = {};
   uint64_t steps = 0;
@@ -109,7 +109,7 @@ bool Matches::next() {
   return true;
 }
 
-// Returns false if the budget ends first. The search then belongs to its thread.
+// Returns false if the budget ends first. The worker thread then owns the search.
 bool Matches::search_aside() {
   // Clients that leave must neither pile up threads nor make a load wait for one.
   static std::counting_semaphore<> places(4);

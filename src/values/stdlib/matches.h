@@ -15,7 +15,7 @@ class Matches {
  public:
   enum class Wanted : unsigned char { existence, first, all };
 
-  // The text must outlive this.
+  // The text must outlive this object.
   Matches(Pattern pattern, std::string_view text, Wanted wanted, EvaluationBudget& budget);
 
   // Also returns false if the budget is spent.
@@ -32,7 +32,7 @@ class Matches {
 
   const std::shared_ptr<Search> search_;
   EvaluationBudget& budget_;
-  size_t taken_ = 0;  // It counts the matches of the search's last round.
+  size_t taken_ = 0;  // The matches taken so far from the search's last round.
 };
 
 }  // namespace alloy::stdlib

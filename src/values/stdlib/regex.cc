@@ -56,7 +56,7 @@ CallResult regex_find(const OptionalSecret& text, const Pattern& pattern,
                    kind_of(text.is_secret));
 }
 
-// The number of matches would tell something about a secret, so it takes none.
+// This function takes no secrets, since the number of matches would reveal something.
 CallResult regex_find_all(const std::string& text, const Pattern& pattern,
                           EvaluationBudget& budget) {
   ListBuilder found(budget);

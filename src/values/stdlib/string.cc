@@ -146,7 +146,7 @@ CallResult has_suffix(const std::string& text, const std::string& suffix, Evalua
   return ChargedValue::boolean(text.ends_with(suffix));
 }
 
-// A weak password can be found from its hash, so the hash of a secret is one, too.
+// A weak password can be found from its hash, so the hash of a secret is a secret too.
 CallResult hash_text(const Value& value, EvaluationBudget& budget) {
   if (const SecretText* secret = value.secret())
     return copy_text(budget, sha256_hex(secret->text()), TextKind::secret);

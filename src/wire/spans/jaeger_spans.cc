@@ -31,8 +31,8 @@ enum class TagType : uint8_t { text, boolean, integer, real, bytes };
 struct Tag {
   std::string_view key;
   TagType type = TagType::text;
-  std::string text = {};  // Bytes, too.
-  AnyValue value = {};    // The value for the other types.
+  std::string text = {};  // The value of a string or binary tag.
+  AnyValue value = {};    // The value of a tag of any other type.
 };
 
 Tag tag_of(std::string_view key, const AnyValue& value) {
@@ -89,7 +89,7 @@ std::string_view full_id(std::string_view id, size_t bytes) {
 struct Reference {
   std::string_view trace_id;
   std::string_view span_id;
-  bool follows = false;  // Otherwise it is a child.
+  bool follows = false;  // True for FOLLOWS_FROM, false for CHILD_OF.
 };
 
 // The parent comes first. A link to it only says how they are related.

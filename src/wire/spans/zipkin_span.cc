@@ -80,7 +80,7 @@ void add_span_tags(const otlp::Span& span, Tags& tags) {
   if (span.kind == 1) tags["span.kind"] = "internal";
   const otlp::Status& status = span.status.read();
   const auto code = static_cast<otlp::StatusCode>(status.code);
-  tags.erase("error");  // Zipkin takes any value of it for a failure.
+  tags.erase("error");  // Zipkin treats any value of this tag as a failure.
   if (code == otlp::StatusCode::error) tags["error"] = "true";
   if (code != otlp::StatusCode::unset) {
     tags["otel.status_code"] =

@@ -18,7 +18,7 @@ struct ZipkinSpan {
   enum class Kind : unsigned char { none, client, server, producer, consumer };
   struct Endpoint {
     std::string service;
-    std::string address;  // It has 4 bytes, 16, or none.
+    std::string address;  // An IP address of 4 or 16 bytes, or empty.
     uint16_t port = 0;
 
     bool empty() const { return service.empty() && address.empty(); }
@@ -29,7 +29,7 @@ struct ZipkinSpan {
   };
 
   std::string_view trace_id;
-  std::string_view parent_id;  // It is empty for a root span.
+  std::string_view parent_id;  // Empty for a root span.
   std::string_view id;
   std::string_view name;
   Kind kind = Kind::none;

@@ -216,7 +216,7 @@ struct Arguments {
         block<&T::nodejs>("nodejs", "Node.js programs."),
         block<&T::jvm_runtime_metrics>("jvm_runtime_metrics", "Metrics of Java virtual machines."));
   }
-  Result<> validate();  // In arguments_check.cc.
+  Result<> validate();  // It is defined in arguments_check.cc.
 };
 
 }  // namespace alloy::beyla::ebpf

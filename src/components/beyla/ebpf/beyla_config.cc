@@ -83,7 +83,7 @@ void set_unless_empty(Members& members, const std::string& name, const Members& 
   if (!value.empty()) members[name] = object_of(value);
 }
 
-// Blocks that each name an attribute become members of that name.
+// Turns the blocks into members, each keyed by the attribute that its block names.
 template <class T>
 Members by_attribute(const std::vector<T>& blocks) {
   Members members;
@@ -138,7 +138,7 @@ bool has_network(const Metrics& metrics) {
          });
 }
 
-// The old names of a service that is looked into.
+// Turns the old arguments open_port and executable_name into a service to instrument.
 void add_old_names(const Arguments& arguments, Members& discovery) {
   Members service;
   if (!arguments.open_port.empty()) service["open_ports"] = Value::string(arguments.open_port);

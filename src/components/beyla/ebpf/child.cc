@@ -24,7 +24,7 @@ namespace alloy::beyla::ebpf {
 namespace {
 
 constexpr int poll_milliseconds = 200;
-constexpr Duration exit_timeout = 5s;  // With a child that is asked to end.
+constexpr Duration exit_timeout = 5s;  // The time that a child gets to exit after it is asked to.
 constexpr size_t line_bytes_max = 64 << 10;
 
 // The capabilities for instrumenting other programs. Beyla reports missing ones itself.
@@ -50,9 +50,9 @@ void keep_capabilities() {
 [[noreturn]] void become(const char* program, char* const* arguments, int configuration, int output,
                          int parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (::getppid() != parent) ::_exit(127);  // It has died meanwhile.
+  if (::getppid() != parent) ::_exit(127);  // The parent has died meanwhile.
   const int input = ::open("/dev/null", O_RDONLY);
-  ::fcntl(configuration, F_SETFD, 0);  // No other child gets it.
+  ::fcntl(configuration, F_SETFD, 0);  // Only this child inherits the descriptor.
   ::dup2(input, STDIN_FILENO);
   ::dup2(output, STDOUT_FILENO);
   ::dup2(output, STDERR_FILENO);
@@ -121,7 +121,7 @@ int follow(pid_t pid, int output, const Child& child, const StopToken& stop) {
     if (::poll(&end, 1, poll_milliseconds) > 0) {
       const ssize_t size = ::read(output, buffer.data(), buffer.size());
       if (size > 0) lines.add({buffer.data(), static_cast<size_t>(size)});
-      if (size == 0) ::usleep(poll_milliseconds * 100);  // It has closed both, but lives.
+      if (size == 0) ::usleep(poll_milliseconds * 100);  // The child runs on with closed output.
     }
     int status = 0;
     if (::waitpid(pid, &status, WNOHANG) == pid) {

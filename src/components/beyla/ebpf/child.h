@@ -13,7 +13,7 @@
 namespace alloy::beyla::ebpf {
 
 struct Child {
-  std::string program;                 // Its path.
+  std::string program;                 // The path of the executable.
   std::vector<std::string> arguments;  // "{config}" is replaced by where the configuration is.
   std::string configuration;
   std::function<void(std::string_view line)> on_line;

@@ -21,12 +21,12 @@ namespace {
 
 constexpr Duration restart_min = 1s;
 constexpr Duration restart_max = 30s;
-constexpr int restarts_max = 10;       // In a row, without it having worked.
-constexpr Duration first_probe = 20s;  // It loads its programs into the kernel first.
+constexpr int restarts_max = 10;       // The limit for restarts in a row without a success.
+constexpr Duration first_probe = 20s;  // Beyla first has to load its eBPF programs.
 constexpr Duration probe_interval = 10s;
 constexpr Duration probe_timeout = 5s;
 constexpr int failed_probes_max = 5;
-constexpr Duration look_again = 30s;  // For a program that isn't installed.
+constexpr Duration look_again = 30s;  // The retry interval while Beyla isn't installed.
 
 struct Exports {
   TargetList targets;

@@ -167,7 +167,7 @@ struct Sqlpp {
   }
 };
 
-// Language models and what belongs to them.
+// The settings for instrumenting calls to language models and related services.
 struct GenAi {
   std::optional<Switch> openai;
   std::optional<Switch> anthropic;
@@ -249,7 +249,7 @@ constexpr auto enum_names(CudaMode) {
                     EnumName{unset, ""}};
 }
 
-std::string enum_error(CudaMode, std::string_view text);  // In arguments_check.cc.
+std::string enum_error(CudaMode, std::string_view text);  // It is defined in arguments_check.cc.
 
 struct Ebpf {
   int64_t batch_length = 0;

@@ -6,9 +6,9 @@
 
 namespace alloy::database_observability::mysql {
 
-// 'a', 'b': the schemas that are left out, for IN (...).
+// Returns the excluded schemas as a list for IN (...), such as 'a', 'b'.
 std::string excluded_schemas(const Arguments& arguments);
-// Picoseconds, as MySQL counts: "0.157675ms".
+// Formats MySQL's picoseconds as milliseconds, such as "0.157675ms".
 std::string milliseconds_text(double picoseconds);
 
 std::unique_ptr<Collector> make_health_check(std::string program_version);

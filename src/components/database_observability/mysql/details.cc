@@ -70,7 +70,7 @@ class QueryDetails final : public Collector {
             excluded_schemas(arguments_), arguments_.query_details.statements_limit)));
     for (size_t row = 0; row < rows.size(); ++row) {
       const std::string_view text = rows.text(row, "digest_text");
-      // The server cuts long ones, without a sign of it.
+      // The server silently truncates long statements, which unbalanced parentheses reveal.
       const bool is_whole = std::ranges::count(text, '(') == std::ranges::count(text, ')');
       round.out.push_back(Entry("query_association")
                               .add("schema", rows.text(row, "schema_name"))

@@ -149,7 +149,7 @@ class ExplainPlans final : public Collector {
   }
 
   const Arguments arguments_;
-  std::string since_;  // The statements that ran later are new.
+  std::string since_;  // Statements that ran after this time are new.
   PlanTeller plans_;
 };
 

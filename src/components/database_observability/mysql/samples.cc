@@ -38,13 +38,13 @@ std::string ended_between(std::optional<uint64_t> since, uint64_t until) {
                      *since <= until ? "AND" : "OR", until);
 }
 
-// Kinds that mean the same for all databases.
+// Maps a wait event to a class that means the same for all databases.
 std::string_view class_of(std::string_view name) {
   constexpr std::array<std::string_view, 7> replication = {
       "Slave_",         "Replica_",        "Master_info", "Source_info",
       "Relay_log_info", "MYSQL_RELAY_LOG", "Mts_"};
   if (name.starts_with("wait/io/file/sql/relaylog")) return "Replication Wait";
-  if (name.starts_with("wait/synch/")) {  // wait/synch/mutex/sql/Slave_jobs_lock
+  if (name.starts_with("wait/synch/")) {  // Such as wait/synch/mutex/sql/Slave_jobs_lock.
     const auto parts = split(name, '/');
     const bool is_replication = parts.size() > 4 && parts[3] == "sql" &&
                                 std::ranges::any_of(replication, [&](std::string_view start) {
@@ -79,8 +79,8 @@ class QuerySamples final : public Collector {
   }
 
   const Arguments arguments_;
-  WallTime now_{};                // The server's time at the last look...
-  uint64_t timer_now_ = 0;        // ...and its timer.
+  WallTime now_{};                // The server's time at the last collection.
+  uint64_t timer_now_ = 0;        // The server's timer at the last collection.
   bool is_first_ = true;          // Statements from before the first collection are ignored.
   std::optional<uint64_t> last_;  // The end of the last statement, on the server's timer.
   using DigestAndSchema = std::pair<std::string, std::string>;
@@ -97,7 +97,7 @@ Result<> QuerySamples::collect(Round& round) {
   now_ = WallTime(std::chrono::duration_cast<std::chrono::nanoseconds>(
       std::chrono::duration<double>(clock.number(0, "now").value_or(0))));
   timer_now_ = timer_value(clock, 0, "uptime").value_or(0) * 1'000'000'000'000;
-  // Whatever ended in the half of the timer's values behind the last one is new.
+  // The timer wraps around, so statements count as new within half its range after the last one.
   const std::string is_new =
       last_ ? "AND " + ended_between(last_, *last_ + std::numeric_limits<int64_t>::max()) : "";
   TRY(const sql::Rows rows,
@@ -201,8 +201,7 @@ class Locks final : public Collector {
   explicit Locks(const Arguments& arguments) : threshold_(arguments.locks.threshold) {}
 
   Result<> collect(Round& round) override {
-    // The statement that waits has waited for as long as it runs, give or take the little that it
-    // did before.
+    // A blocked statement's run time approximates its wait, since it did little before it blocked.
     TRY(const sql::Rows rows,
         round.connection.query(fmt::format(
             "SELECT w.digest AS waiting_digest, w.digest_text AS waiting_digest_text, b.digest AS "

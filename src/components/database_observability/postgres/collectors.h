@@ -6,7 +6,7 @@
 
 namespace alloy::database_observability::postgres {
 
-// 'a', 'b': for IN (...), which may not be empty.
+// Formats names as 'a', 'b' for an IN (...) list, which SQL doesn't allow to be empty.
 std::string quoted_list(const std::vector<std::string>& names);
 // The conditions that leave out databases and users, beginning with AND.
 std::string exclusions(const Arguments& arguments, std::string_view database,

@@ -161,7 +161,7 @@ class SchemaDetails final : public Collector {
   RepeatFilter repeats_{repeat_interval};
 };
 
-// {a,b}
+// Parses a PostgreSQL array such as {a,b}.
 std::vector<std::string> read_array(std::string_view text) {
   std::vector<std::string> items;
   for (const std::string_view item : split(trim(text, "{}"), ','))

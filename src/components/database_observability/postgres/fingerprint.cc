@@ -9,7 +9,7 @@ namespace {
 
 struct Parser {
   explicit Parser(const DynamicLibrary& loaded) : file(loaded) {
-    file.symbol("pg_query_scan");  // Versions without it have another kind of result.
+    file.symbol("pg_query_scan");  // Libraries without this symbol have other results.
   }
 
   const DynamicLibrary& file;

@@ -42,7 +42,7 @@ PlanNode read_plan(JsonNode plan) {
   return node;
 }
 
-// "15.18" is 15.18.0 here, and so is 15.18.7.
+// Formats a version with the patch level 0: both "15.18" and "15.18.7" become "15.18.0".
 std::string version_of(std::string_view text) {
   const size_t dot = text.find('.');
   if (dot == text.npos) return fmt::format("{}.0.0", text);
@@ -113,7 +113,8 @@ class ExplainPlans final : public Collector {
   static Result<PlanNode> explain(sql::Connection& connection, const std::string& query);
 
   const Arguments arguments_;
-  std::map<std::string, std::string> calls_;  // By database and statement. Who ran again is due.
+  // Call counts by database and statement; a change means that it ran again.
+  std::map<std::string, std::string> calls_;
   PlanTeller plans_;
 };
 
@@ -124,7 +125,7 @@ Result<PlanNode> ExplainPlans::explain(sql::Connection& connection, const std::s
   for (size_t left = parameter_count(query); left > 0; --left)
     nulls += nulls.empty() ? "(NULL" : ", NULL";
   if (!nulls.empty()) nulls += ')';
-  // This plan is valid for any values. The server must know that there are none.
+  // A generic plan is forced, so that the server doesn't take the NULLs for real values.
   TRY(connection.query("BEGIN READ ONLY; SET LOCAL plan_cache_mode = force_generic_plan"));
   auto rows = connection.query_one("PREPARE alloy_explained AS " + query);
   const bool is_prepared = rows.has_value();

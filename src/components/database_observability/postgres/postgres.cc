@@ -49,7 +49,7 @@ Result<Server> identify_server(sql::Connection& connection, ServerLog& log) {
                        "current_setting('log_timezone') AS log_timezone"));
   if (rows.empty()) return fail("the server doesn't say who it is");
   if (auto zone = TimeZone::load(rows.text(0, "log_timezone"))) log.set_time_zone(*std::move(zone));
-  const std::string_view version = rows.text(0, "version");  // "15.18 (Debian 15.18-0+deb12u1)"
+  const std::string_view version = rows.text(0, "version");  // Such as "15.18 (Debian ...)".
   return Server{.id = sha256_hex(rows.text(0, "id")),
                 .version = std::string(version.substr(0, version.find(' ')))};
 }

@@ -11,11 +11,11 @@
 namespace alloy::database_observability::postgres {
 namespace {
 
-// One look at a session.
+// The state of a session at one moment.
 struct Sight {
   std::string database, process, leader, user, application, client, kind, state, xid, xmin;
   std::string wait_type, wait, blockers, query_id, query;
-  double now = 0, transaction = 0, started = 0, changed = 0;  // Unix seconds; 0: none.
+  double now = 0, transaction = 0, started = 0, changed = 0;  // Unix seconds, or 0 if unset.
 
   bool is_running() const { return state != "idle" && state != "idle in transaction (aborted)"; }
   std::string statement() const { return fmt::format("{} {}", process, started); }
@@ -27,10 +27,10 @@ struct Wait {
 };
 
 struct Running {
-  Sight sight;       // The last one while it ran.
-  double ended = 0;  // 0: unknown.
+  Sight sight;       // The last sample taken while the statement ran.
+  double ended = 0;  // The end time, or 0 if it is unknown.
   std::vector<Wait> waits;
-  bool is_waiting = false;  // For the last of them.
+  bool is_waiting = false;  // The last of the waits is still going on.
   std::string working_time;
 };
 
@@ -44,7 +44,7 @@ WallTime time_of(double seconds) {
       std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>(seconds)));
 }
 
-// Kinds that mean the same for all databases.
+// Maps a wait event to a class that means the same for all databases.
 std::string_view class_of(std::string_view type, std::string_view event) {
   constexpr std::array<std::string_view, 11> replication = {
       "SyncRep",      "WalSender",       "WalReceiver",      "Recovery",
@@ -172,9 +172,9 @@ void QuerySamples::finish(const Running& running, std::vector<Entry>& out) const
   }
 }
 
-// The time in which it waited for nothing, and what it waits for now.
+// Updates a statement's time of active work and its current wait from a new sample.
 void follow(Running& running, const Sight& sight) {
-  const double before = running.sight.now;  // 0: not seen before.
+  const double before = running.sight.now;  // It is 0 for a new statement.
   running.sight = sight;
   if (sight.wait.empty() || sight.wait_type.empty()) {
     running.is_waiting = false;
@@ -214,7 +214,7 @@ Result<> QuerySamples::collect(Round& round) {
     if (sight.is_running()) {
       follow(running, sight);
       running_.emplace(key, std::move(running));
-    } else if (is_known || sight.changed > last_look_) {  // Others were already reported.
+    } else if (is_known || sight.changed > last_look_) {  // Older ones were reported already.
       if (!is_known) running.sight = sight;
       running.sight.state = sight.state;
       running.ended = sight.changed;

@@ -45,7 +45,7 @@ std::optional<LogLine> read_log_line(std::string_view line, const TimeZone& zone
   if (at == who.npos) return std::nullopt;
   result.user = who.substr(0, at);
   result.database = who.substr(at + 1);
-  const std::string_view rest = line.substr(close + 2);  // %l:%e:%s:...
+  const std::string_view rest = line.substr(close + 2);  // The rest has the format %l:%e:%s:...
   const auto parts = split(rest, ':');
   if (parts.size() < 3 || parts[1].size() != 5) return std::nullopt;
   result.state = parts[1];
@@ -110,7 +110,8 @@ Result<> ServerLog::receive(const LogBatch& batch) {
     if (contains(problems, line->severity)) {
       count(*line);
       if (!tells_errors_) continue;
-      // Statements follow at once, but not to all: refused connections have none.
+      // Some errors, such as refused connections, never get a STATEMENT line, so the table is
+      // bounded.
       if (open_.size() >= entries_max) open_.clear();
       open_.insert_or_assign(line->process, Problem{*line, time});
     } else if (line->severity == "STATEMENT") {

@@ -17,15 +17,15 @@
 namespace alloy::database_observability::postgres {
 
 struct LogLine {
-  std::optional<WallTime> time;  // None if its zone is another one than the server's.
+  std::optional<WallTime> time;  // Unset if the line's time zone isn't the server's.
   std::string user;
   std::string database;
   std::string process;
   std::string state;     // SQLSTATE: "42601".
-  std::string severity;  // "ERROR", "STATEMENT"
+  std::string severity;  // For example "ERROR" or "STATEMENT".
   std::string message;
 };
-// None if the line doesn't begin so: a message may have several lines.
+// Returns nothing if the line lacks the prefix, as the further lines of a message do.
 std::optional<LogLine> read_log_line(std::string_view line, const TimeZone& zone);
 
 // Receives log lines. The component exports it as logs_receiver. Thread-safe.
@@ -34,15 +34,15 @@ class ServerLog final : public LogsReceiver {
   ServerLog(std::string name, WallTime start) : name_(std::move(name)), start_(start) {}
 
   void configure(bool tells_errors);
-  // That of the server's log_timezone; until it is known, this machine's.
+  // Sets the server's log_timezone. Until then, this machine's zone is used.
   void set_time_zone(TimeZonePointer zone);
   Result<> receive(const LogBatch& batch) override;
   std::string capsule_display() const override { return name_; }
 
   void add_metrics(Metrics& out) const;
-  // The errors since the last time, with the statements that made them.
+  // Returns the errors since the last call, with the statements that caused them.
   std::vector<Entry> take();
-  // Returns how many further ones have found no room since the last call.
+  // Returns how many errors were dropped for lack of room since the last call.
   size_t take_dropped_count();
 
  private:
@@ -63,7 +63,7 @@ class ServerLog final : public LogsReceiver {
   // Anybody who reaches the server chooses these two names, even without a password.
   CountedNames<std::pair<std::string, std::string>> databases_and_users_{{"(others)", "(others)"},
                                                                          10'000};
-  // Database, severity, state, user.
+  // The error counts by database, severity, SQLSTATE and user.
   std::map<std::array<std::string, 4>, uint64_t> counts_ GUARDED_BY(mutex_);
   // Errors whose statement is still missing, by process.
   std::map<std::string, Problem> open_ GUARDED_BY(mutex_);

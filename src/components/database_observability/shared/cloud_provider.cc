@@ -7,7 +7,7 @@ namespace alloy::database_observability {
 Result<CloudPlace> find_cloud_place(const std::optional<CloudArguments>& arguments) {
   if (!arguments) return CloudPlace();
   if (arguments->aws) {
-    // arn:partition:rds:region:account:db:name
+    // An ARN has the form arn:partition:rds:region:account:db:name.
     const auto parts = split(arguments->aws->arn, ':');
     if (parts.size() < 6 || parts[0] != "arn")
       return fail("failed to parse AWS cloud provider ARN: " + quote(arguments->aws->arn));

@@ -1,4 +1,4 @@
-// Whose cloud a database is in, which becomes labels.
+// Describes the cloud provider that hosts a database, for its labels.
 #pragma once
 
 #include <optional>
@@ -54,7 +54,7 @@ struct CloudArguments {
 };
 
 struct CloudPlace {
-  std::string provider;  // Empty: none.
+  std::string provider;  // Empty if no cloud is configured.
   std::string region;
   std::string account;
   std::string instance;

@@ -24,7 +24,7 @@ bool RepeatFilter::admits(const std::string& key) {
   if (!is_new) {
     if (known->second > now) return false;
     known->second = now + lifetime_;
-  } else if (std::has_single_bit(until_.size())) {  // Seldom, because it looks at all keys.
+  } else if (std::has_single_bit(until_.size())) {  // Pruning is rare, as it visits all keys.
     std::erase_if(until_, [now](const auto& one) { return one.second <= now; });
   }
   return true;

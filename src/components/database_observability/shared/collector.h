@@ -1,4 +1,4 @@
-// One kind of thing to find out about a database, again and again.
+// A collector periodically gathers one kind of information about a database.
 #pragma once
 
 #include <memory>
@@ -14,14 +14,14 @@ namespace alloy::database_observability {
 // The identity of a server.
 struct Server {
   std::string id;       // Identifies the server, not its address.
-  std::string version;  // "15.18"
+  std::string version;  // For example "15.18".
 };
 
-// A round of questions; it runs on a thread of its own.
+// One round of queries to a database, which runs on its own thread.
 struct Round {
   sql::Connection& connection;
   const Server& server;
-  // To another database of the server, where a connection only sees one.
+  // Connects to another database of the server, for engines where a connection only sees one.
   std::function<Result<std::unique_ptr<sql::Connection>>(const std::string& database)> connect;
   std::vector<Entry>& out;
   size_t dropped_entries = 0;  // Collectors add the entries for which they had no room.
@@ -30,8 +30,8 @@ struct Round {
   void tell_health(std::string_view check, bool is_good, std::string_view value);
 };
 
-// How long a collector may take for what can also wait: all collectors share the time of a round.
-// What is left is told in the next rounds.
+// The time limit for a collector's deferrable work, since all collectors share a round's time. The
+// rest is reported in later rounds.
 constexpr Duration telling_time_max = std::chrono::seconds(10);
 
 class Collector {
@@ -46,7 +46,7 @@ struct PlannedCollector {
   std::string name;
   Duration interval{};
   std::unique_ptr<Collector> collector;
-  SteadyTime next{};  // At once.
+  SteadyTime next{};  // The first run is due at once.
 };
 
 // Selects the collectors to run: the default ones, and those that are named.

@@ -13,11 +13,11 @@ class Entry {
  public:
   explicit Entry(std::string op) : op_(std::move(op)) {}
 
-  // name="value", as it is: dashboards take the line apart by the names, which have an order.
+  // Adds name="value" without escaping. Dashboards parse the line by the names and their order.
   Entry& add(std::string_view name, std::string_view value);
-  // The same with the value's quotes and line ends escaped.
+  // Works like add(), but escapes the value's quotes and line ends.
   Entry& add_escaped(std::string_view name, std::string_view value);
-  // name=value
+  // Adds name=value without quotes.
   Entry& add_bare(std::string_view name, std::string_view value);
   // Sets the time of the event; the default is now.
   Entry& at(WallTime time) {

@@ -58,7 +58,7 @@ void PlanTeller::add(std::vector<Statement> statements) {
   for (Statement& statement : statements)
     if (repeats_.admits(statement.schema + " " + statement.digest))
       due_.push_back(std::move(statement));
-  // Those of one schema follow each other, so one connection at a time is enough.
+  // Statements are grouped by schema, so that one connection at a time is enough.
   std::ranges::sort(due_, {}, &Statement::schema);
   batch_ = static_cast<size_t>(
       std::ceil(static_cast<double>(due_.size()) * std::clamp(part_, 0.0, 1.0)));

@@ -36,7 +36,7 @@ class SchemaConnection {
   std::unique_ptr<sql::Connection> connection_;
 };
 
-// Tells the plans of statements in entries of op explain_plan_output, a part of them in each round.
+// Reports the plans of statements as explain_plan_output entries, some of them in each round.
 class PlanTeller {
  public:
   struct Statement {
@@ -45,8 +45,9 @@ class PlanTeller {
     std::string text;
   };
   struct Engine {
-    std::string_view name;  // "PostgreSQL"
-    // Problems of which the entry tells that the statement isn't explained. Others may pass.
+    std::string_view name;  // For example "PostgreSQL".
+    // After these errors, the entry reports the statement as not explained. Others may be
+    // temporary.
     std::vector<std::string_view> lasting_problems;
     Dialect dialect = Dialect::mysql;
   };
@@ -55,7 +56,7 @@ class PlanTeller {
   PlanTeller(Engine engine, double part) : engine_(std::move(engine)), part_(part) {}
 
   bool is_done() const { return due_.empty(); }
-  // Those whose plans were told lately are left out.
+  // Queues the statements, except those whose plans were reported recently.
   void add(std::vector<Statement> statements);
   void tell(Round& round, const std::string& version,
             const std::function<Result<PlanNode>(const Statement&)>& explain);

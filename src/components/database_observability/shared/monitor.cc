@@ -13,8 +13,8 @@ namespace {
 
 constexpr Duration reconnect_interval = 30s;
 constexpr Duration ownership_interval = 5s;
-constexpr Duration round_time_max = 30s;    // For all collectors that are due together.
-constexpr Duration delivery_timeout = 30s;  // With receivers that take nothing.
+constexpr Duration round_time_max = 30s;    // All collectors of a round share this time.
+constexpr Duration delivery_timeout = 30s;  // The longest wait for receivers that take nothing.
 constexpr Duration pause = 1s;
 constexpr Duration shortest_interval = 100ms;  // A collect_interval of 0 would load the database.
 
@@ -130,13 +130,13 @@ Task<> Monitor::hand_on(std::vector<Entry> entries, const Server* server, StopTo
          .timestamp_ns = entry.time().value_or(now).time_since_epoch().count(),
          .line = entry.line()});
   }
-  // Nobody sends the entries again if they are lost later. They are counted once, however that is.
+  // Entries that are lost later aren't sent again. They count as dropped once, whatever the cause.
   const auto count_as_dropped = [monitor = weak_from_this(), count = entries.size(),
                                  is_counted = std::make_shared<std::atomic<bool>>(false)] {
     const auto self = monitor.lock();
     if (self && !is_counted->exchange(true)) self->dropped_.add(static_cast<double>(count));
   };
-  // With a delivery, receivers that have taken the batch don't get it again because of others.
+  // With a delivery, a retry skips the receivers that have already taken the batch.
   const LogBatch batch =
       builder.batch(Delivery::create([count_as_dropped](Delivery::Outcome outcome) {
         if (outcome == Delivery::Outcome::failed) count_as_dropped();

@@ -16,18 +16,18 @@ namespace alloy::database_observability {
 
 // The functions that differ between kinds of databases.
 struct Engine {
-  std::string name;  // "mysql"
+  std::string name;  // For example "mysql".
   std::string instance;
-  // An empty database is the one of the data source.
+  // An empty `database` means the database that the data source names.
   std::function<Result<std::unique_ptr<sql::Connection>>(const std::string& database, sql::Limits)>
       connect;
   std::function<Result<Server>(sql::Connection&)> identify;
   std::function<std::vector<PlannedCollector>()> plan;
-  // Tells whether this node of the cluster monitors it. Null means yes.
+  // Tells whether this node of the cluster monitors the database. Null means yes.
   std::function<bool()> is_ours = {};
 };
 
-// All on the component's strand, but for what the scrapes ask.
+// All functions run on the component's strand, except those that scrapes call.
 class Monitor : public std::enable_shared_from_this<Monitor> {
  public:
   // Called when the server is known, and with null when it is lost.
@@ -48,7 +48,7 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
         problems_(options.logger) {}
 
   static Task<> run(std::shared_ptr<Monitor> self, OnServer on_server, StopToken stop);
-  // For the component's /metrics.
+  // Collects the metrics for the component's /metrics.
   Task<Result<>> collect(Scrape scrape, Metrics* out);
 
   const Engine& engine() const { return engine_; }
@@ -58,12 +58,12 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
   struct Findings {
     std::vector<Entry> entries;
     Metrics metrics;
-    Result<> connection;  // An error: it is lost.
+    Result<> connection;  // An error means that the connection is lost.
   };
 
   bool is_ours() const { return !engine_.is_ours || engine_.is_ours(); }
   Task<> watch(OnServer on_server, StopToken stop);
-  // On a thread of its own: all that are due.
+  // Runs all collectors that are due. It is called on a separate thread.
   Findings run_due(sql::Connection& connection, const Server& server,
                    std::vector<PlannedCollector>& collectors, const sql::Limits& limits);
   Task<> hand_on(std::vector<Entry> entries, const Server* server, StopToken stop);
@@ -71,13 +71,13 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
   const Engine engine_;
   const CloudPlace place_;
   const std::shared_ptr<LogsFanout> receivers_;
-  const std::shared_ptr<MetricsSource> exporter_;  // Null: another one tells its metrics.
+  const std::shared_ptr<MetricsSource> exporter_;  // Null if another exporter has the metrics.
   SeriesStore& store_;
   const Logger logger_;
   Counter& dropped_;
   Problems problems_;
   Mutex mutex_;
-  std::optional<Metrics> metrics_ GUARDED_BY(mutex_);  // None while the database can't be reached.
+  std::optional<Metrics> metrics_ GUARDED_BY(mutex_);  // Unset while the database is unreachable.
 };
 
 }  // namespace alloy::database_observability

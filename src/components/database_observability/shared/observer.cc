@@ -73,7 +73,7 @@ Result<> Observer::update(std::vector<Watched> databases, TargetList targets) {
 
 void Observer::learn(uint64_t generation, size_t database, const Server* server,
                      std::string problem) {
-  if (generation != generation_) return;  // It is watched no longer.
+  if (generation != generation_) return;  // The database is no longer monitored.
   servers_[database] = server == nullptr ? std::nullopt : std::optional(*server);
   problem_ = std::move(problem);
   publish();
@@ -103,7 +103,7 @@ void Observer::publish() {
     all.emplace_back(std::move(labels));
     for (const Target& given : targets_.pointer()->targets()) {
       std::vector<Label> merged = given.labels();
-      merged.insert(merged.end(), own.begin(), own.end());  // The last of a name wins.
+      merged.insert(merged.end(), own.begin(), own.end());  // The last label of a name wins.
       all.emplace_back(std::move(merged));
     }
   }

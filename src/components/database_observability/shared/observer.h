@@ -7,13 +7,13 @@
 
 namespace alloy::database_observability {
 
-// One database, as its component's arguments mean it.
+// One monitored database, as the component's arguments define it.
 struct Watched {
   std::string label;  // The label of its block; empty if the component has only one database.
   std::shared_ptr<Monitor> monitor;
 };
 
-// On the component's strand.
+// This class must be used on the component's strand.
 class Observer {
  public:
   using SetExports = std::function<void(TargetList)>;
@@ -21,8 +21,8 @@ class Observer {
   Observer(const Options& options, SetExports set_exports);
 
   const std::shared_ptr<LogsFanout>& receivers() const { return receivers_; }
-  // From now on these are watched. `targets` are exported in place of one for each database, with
-  // the databases' labels.
+  // Replaces the monitored databases. Each database is exported as a target, and so is each of
+  // `targets`, with that database's labels added.
   Result<> update(std::vector<Watched> databases, TargetList targets);
   Task<> run(StopToken stop);
 

@@ -293,7 +293,7 @@ std::vector<std::string> tables_of(std::string_view statement, Dialect dialect) 
       if (!table.empty() && !is_function && seen.insert(table).second)
         tables.push_back(std::move(table));
       if (word != "FROM" || is_function) break;
-      // "FROM a x, b AS y": aliases, then the next one.
+      // Skip an alias, as in "FROM a x, b AS y", to reach the next table.
       if (at < tokens.size() && keyword(tokens[at]) == "AS") ++at;
       if (at + 1 < tokens.size() && is_name(tokens[at]) && tokens[at + 1].source == ",") ++at;
       if (at >= tokens.size() || tokens[at].source != ",") break;
@@ -319,7 +319,7 @@ std::string redact(std::string_view statement, Dialect dialect) {
 std::string remove_comments(std::string_view statement, Dialect dialect) {
   std::string result;
   bool is_changed = false;
-  const auto add_space = [&](std::string_view space) {  // Between tokens.
+  const auto add_space = [&](std::string_view space) {  // Copies the text between two tokens.
     while (!space.empty()) {
       const size_t size = size_of_comment(space, dialect);
       if (size == 0) result += space[0];
@@ -339,7 +339,7 @@ std::string remove_comments(std::string_view statement, Dialect dialect) {
 
 std::optional<std::string> traceparent_of(std::string_view statement) {
   constexpr std::string_view key = "traceparent='";
-  constexpr size_t size = 55;  // 00-<32 digits>-<16 digits>-01
+  constexpr size_t size = 55;  // The format is 00-<32 digits>-<16 digits>-01.
   const size_t at = statement.find(key);
   if (at == statement.npos) return std::nullopt;
   const std::string_view value = statement.substr(at + key.size()).substr(0, size);
@@ -357,7 +357,7 @@ std::string normalize_condition(std::string_view condition) {
   const auto is_value = [&](size_t from_end) {
     return words.size() >= from_end && contains(value_signs, words[words.size() - from_end]);
   };
-  const char* end = nullptr;  // Of the token before.
+  const char* end = nullptr;  // The end of the previous token.
   for (const Token& token : read_tokens(condition, Dialect::mysql)) {
     const std::string word = to_lower(token.source);
     const bool is_joined = end == token.source.data();
@@ -373,13 +373,13 @@ std::string normalize_condition(std::string_view condition) {
     } else if (token.kind == Token::Kind::word && word != "null") {
       const bool is_call = end < condition.data() + condition.size() && *end == '(';
       if (word.starts_with('_')) {
-        words.emplace_back("(_charset)");  // _utf8mb4'x'
+        words.emplace_back("(_charset)");  // A character set prefix, as in _utf8mb4'x'.
       } else if (contains(plain_words, word) || (is_call && contains(plain_calls, word))) {
         words.push_back(word);
       } else {
         words.push_back("`" + word + "`");
       }
-    } else {  // A value. A sign belongs to its number, and several in a row are one.
+    } else {  // A literal. A sign belongs to its number, and a list of literals is collapsed.
       if (token.kind == Token::Kind::number && (ends_with({"-"}) || ends_with({"+"})) &&
           (words.size() == 1 || contains(before_signs, words[words.size() - 2])))
         words.pop_back();
@@ -398,7 +398,7 @@ std::string normalize_condition(std::string_view condition) {
 }
 
 bool has_reserved_word(std::string_view statement, Dialect dialect) {
-  bool has_for = false;  // SELECT ... FOR UPDATE
+  bool has_for = false;  // This detects SELECT ... FOR UPDATE.
   std::string_view before;
   for (const Token& token : read_tokens(statement, dialect)) {
     const std::string word = keyword(token);

@@ -16,7 +16,7 @@ struct Token {
   enum class Kind : unsigned char { word, quoted_name, text, number, sign };
 
   Kind kind = Kind::sign;
-  std::string_view source;  // As it stands in the statement.
+  std::string_view source;  // The token's text in the statement.
   std::string_view name;    // The name without quotes.
 };
 
@@ -26,7 +26,7 @@ std::vector<Token> read_tokens(std::string_view statement, Dialect dialect);
 // The tables that a statement reads or writes, each once: "customers", "shop.orders".
 std::vector<std::string> tables_of(std::string_view statement, Dialect dialect);
 
-// With a question mark for each text and number.
+// Returns the statement with "?" in place of each string and number.
 std::string redact(std::string_view statement, Dialect dialect);
 
 std::string remove_comments(std::string_view statement, Dialect dialect);
@@ -37,8 +37,8 @@ std::optional<std::string> traceparent_of(std::string_view statement);
 // A condition as TiDB's parser writes it for digests: (`a` > 5) is "( `a` > ? )".
 std::string normalize_condition(std::string_view condition);
 
-// Tells whether the statement has a word of those that change something. The plans of such ones
-// aren't requested.
+// Tells whether the statement has a keyword that changes something. No plan is requested for such
+// statements.
 bool has_reserved_word(std::string_view statement, Dialect dialect);
 
 }  // namespace alloy::database_observability

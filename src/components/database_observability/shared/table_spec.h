@@ -36,7 +36,7 @@ struct TableSpec {
   std::vector<IndexSpec> indexes;
   std::vector<ForeignKeySpec> foreign_keys;
 
-  // In Base64.
+  // Returns the table's JSON, encoded in Base64.
   std::string encoded() const;
 };
 

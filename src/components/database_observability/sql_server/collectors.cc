@@ -53,7 +53,7 @@ class SchemaDetails final : public Collector {
   static Result<TableSpec> read_table(sql::Connection& connection, const std::string& id);
 
   const Arguments arguments_;
-  SteadyTime end_;  // Of this round's time for tables.
+  SteadyTime end_;  // The deadline for reading tables in this round.
   RepeatFilter repeats_{repeat_interval};
 };
 
@@ -130,8 +130,8 @@ Result<TableSpec> SchemaDetails::read_table(sql::Connection& connection, const s
   return spec;
 }
 
-// The Query Store forgets, and counts by intervals: what it had is kept here, so that counters only
-// rise.
+// The Query Store counts per interval and drops old data. Its totals are accumulated here, so that
+// the counters only rise.
 class QueryMetrics final : public Collector {
  public:
   explicit QueryMetrics(const Arguments& arguments) : arguments_(arguments) {}
@@ -170,11 +170,11 @@ class QueryMetrics final : public Collector {
     double seconds = 0;
   };
   struct Query {
-    Sum seen;  // The server has said this last.
+    Sum seen;  // The totals that the server reported last.
     Sum sum;
     SteadyTime listed_at;
   };
-  using Key = std::pair<std::string, std::string>;  // Database and hash.
+  using Key = std::pair<std::string, std::string>;  // The database and the query's hash.
 
   Result<> read(const std::string& database, sql::Connection& connection) {
     const auto lookback = std::chrono::duration_cast<std::chrono::seconds>(
@@ -198,7 +198,8 @@ class QueryMetrics final : public Collector {
       query.listed_at = now_;
       const Sum before = std::exchange(query.seen, now);
       Sum& sum = query.sum;
-      // Less than before: it has forgotten something, and what is there now counts from nothing.
+      // A lower count means that the Query Store has dropped data, which is treated as a counter
+      // reset.
       const bool has_forgotten = now.executions < before.executions;
       sum.executions += now.executions - (has_forgotten ? 0 : before.executions);
       sum.errors += std::max(now.errors - (has_forgotten ? 0 : before.errors), 0.0);

@@ -75,7 +75,7 @@ class Brokers final : public RefreshDiscoverer {
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override;
   // Calls `use` with each page of an answer.
   Task<Result<>> read_pages(std::string target, std::function<void(JsonNode)> use, StopToken stop);
-  // A cluster is passed on as its JSON text, which is empty if it has no nodes.
+  // Clusters are returned as JSON texts. The text of a cluster without nodes is empty.
   Task<Result<std::vector<std::string>>> find_clusters(StopToken stop);
   Task<Result<std::string>> find_cluster(std::string name, StopToken stop);
   Task<Result<std::vector<Target>>> find_nodes(std::string cluster, StopToken stop);

@@ -193,7 +193,7 @@ class Caches final : public RefreshDiscoverer {
     std::string action;
     std::string_view list;
     std::string_view marker;
-    std::string name;  // The parameter for one of them.
+    std::string name;  // The request parameter that selects one cache.
     QueryApi::Parameters parameters;
   };
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override;

@@ -60,9 +60,9 @@ struct OwnInterface {
 
 // Holds what the labels of a cluster's tasks need besides the tasks themselves.
 struct ClusterDetails {
-  std::string cluster;                                       // As JSON.
+  std::string cluster;                                       // The cluster as JSON.
   std::map<std::string, std::string, std::less<>> services;  // The services as JSON, by name.
-  std::map<std::string, std::string, std::less<>> machines;  // Ids of EC2, by container instance.
+  std::map<std::string, std::string, std::less<>> machines;  // EC2 ids by container instance.
   std::map<std::string, XmlElement, std::less<>> instances;  // The instances by id.
   // The key is the network interface.
   std::map<std::string, std::string, std::less<>> public_addresses;
@@ -78,19 +78,19 @@ class Containers final : public RefreshDiscoverer {
 
  private:
   using Names = std::vector<std::string>;
-  // Called with the answers.
+  // A callback that gets each response.
   using Use = std::function<void(JsonNode)>;
 
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override;
-  // Asks with a JSON object, which lacks its closing bracket.
+  // Sends a request. `request` is a JSON object without its closing brace.
   Task<Result<>> ask(std::string action, std::string request, Use use, StopToken stop);
   Task<Result<Names>> list(std::string action, std::string cluster, std::string list,
                            StopToken stop);
-  // Describes things in portions; `request` has what else is asked.
+  // Describes the named objects in batches; `request` has the other parameters.
   Task<Result<>> describe(std::string action, std::string request, std::string member, Names names,
                           size_t at_once, Use use, StopToken stop);
-  // Finds those of the things named that there are. A filter selects them: one id of something that
-  // has just ended, or of a machine outside of AWS, would fail the whole request.
+  // Returns the named EC2 objects that exist. A filter is used, since asking by id would fail the
+  // whole request if one object has just ended or is a machine outside of AWS.
   Task<Result<std::vector<XmlElement>>> ask_machines(std::string action, std::string filter,
                                                      Names names, std::string set, StopToken stop);
   Task<Result<>> find_machines(Names containers, Names interfaces, std::string cluster,
@@ -328,7 +328,7 @@ Task<Result<std::vector<TargetGroup>>> Containers::refresh(StopToken stop) {
 MadeDiscoverer make_containers(AwsPlace place, RoleOptions options,
                                const DiscoveryContext& context) {
   AwsPlace machines = place;
-  machines.endpoint.clear();  // It is that of the containers' service.
+  machines.endpoint.clear();  // The configured endpoint is for ECS, not EC2.
   TRY(auto api, AwsApi::create(std::move(place), "ecs", context));
   TRY(auto machines_api, AwsApi::create(std::move(machines), "ec2", context));
   return std::make_unique<Containers>(std::move(api), std::move(machines_api), std::move(options),

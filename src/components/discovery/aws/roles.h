@@ -13,8 +13,8 @@ namespace alloy::discovery::aws_roles {
 struct RoleOptions {
   Duration refresh_interval = 1min;
   int port = 80;
-  std::vector<std::string> clusters;  // Limits the result to these; empty means all.
-  std::vector<Ec2Filter> filters;     // For databases.
+  std::vector<std::string> clusters;  // Only these clusters are listed; empty means all.
+  std::vector<Ec2Filter> filters;     // These filters apply to the role rds.
   size_t requests_at_once = 10;
 };
 

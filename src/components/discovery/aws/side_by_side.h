@@ -42,7 +42,7 @@ Task<Result<std::vector<T>>> side_by_side(size_t count, size_t at_once,
                                           std::function<Task<Result<T>>(size_t index)> work) {
   const auto all =
       std::make_shared<SideBySide<T>>(SideBySide<T>{std::move(work), std::vector<T>(count)});
-  // On one strand: what they share needs no lock.
+  // The workers share one strand, so their common state needs no lock.
   TaskGroup workers(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   for (size_t i = 0; i < std::min(count, std::max<size_t>(at_once, 1)); ++i)
     workers.spawn(SideBySide<T>::work_off(all));

@@ -137,7 +137,7 @@ class Azure final : public CloudDiscoverer {
   Task<Result<std::vector<Machine>>> find_machines(StopToken stop);
   Task<Result<std::vector<JsonDocument>>> all_pages(std::string path, StopToken stop);
   Task<Result<net::Response>> ask(std::string url, StopToken stop);
-  // None for what is gone.
+  // Returns nothing if the interface no longer exists.
   Task<Result<std::optional<Interface>>> find_interface(std::string id, bool is_in_set,
                                                         StopToken stop);
   Task<Result<std::optional<Target>>> find_target(const Machine* machine, StopToken stop);

@@ -17,9 +17,9 @@ struct Machine {
   std::string location;
   std::string os_type;
   std::string size;
-  std::string scale_set;  // Empty for those that stand alone.
+  std::string scale_set;  // Empty for a machine that is in no scale set.
   std::vector<std::pair<std::string, std::string>> tags;
-  std::vector<std::string> interfaces;  // Their ids.
+  std::vector<std::string> interfaces;  // The ids of the machine's network interfaces.
 };
 Machine read_machine(JsonNode node, std::string scale_set);
 
@@ -38,7 +38,7 @@ struct Place {
 };
 Target machine_target(const Machine& machine, const Interface& interface, const Place& place);
 
-// "rg" of "/subscriptions/s/resourceGroups/rg/providers/…".
+// Returns the group "rg" of an id such as "/subscriptions/s/resourceGroups/rg/providers/…".
 std::string resource_group_of(std::string_view id);
 
 }  // namespace alloy::discovery::azure

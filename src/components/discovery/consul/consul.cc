@@ -189,13 +189,13 @@ Task<> Consul::pause(SteadyTime started, bool has_failed, StopToken stop) const 
   co_await context_.clock.sleep_until(started + arguments_.refresh_interval, stop);
 }
 
-// An unchanged index means that the wait was in vain.
+// An unchanged index means that the blocking query ended without a change.
 bool is_news(const ConsulAnswer& answer, uint64_t index) {
   return answer.index == 0 || answer.index != index;
 }
 
-// The index that the next question waits to change; 0 asks for what there is now. That is needed if
-// an answer wasn't read whole, or if the indexes have begun again.
+// Returns the index for the next blocking query. 0 asks for the current state, which is needed if
+// an answer wasn't read completely or the server's index was reset.
 uint64_t next_index(const ConsulAnswer& answer, uint64_t index, const Result<>& taken) {
   return answer.index < index || !taken ? 0 : answer.index;
 }
@@ -355,7 +355,7 @@ Task<> Consul::watch_service(std::string name, TargetSink* sink, StopToken stop)
       index = next_index(*answer, index, taken);
       report(std::move(taken), sink);
     }
-    answer = fail("it has been read");  // This frees it, since it is larger than its targets.
+    answer = fail("it has been read");  // Free the response, which is larger than its targets.
     co_await pause(started, has_failed, stop);
   }
 }

@@ -125,7 +125,7 @@ Task<Result<Agent>> ConsulAgent::find_agent(StopToken stop) {
   co_return agent;
 }
 
-// The names of those that are wanted.
+// Returns the names of the wanted services.
 Task<Result<std::vector<std::string>>> ConsulAgent::find_services(StopToken stop) {
   const SteadyTime started = context().clock.steady();
   auto answer = co_await client_.ask("/v1/agent/services", parameters(), std::move(stop));
@@ -199,7 +199,7 @@ Target ConsulAgent::target_of(const Agent& agent, const std::string& name, JsonN
 Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context) {
   net::HttpClientOptions options;
   options.tls = arguments.tls.options();
-  // The agent is always sent these, also when they are empty.
+  // The user name and password are always sent, even if they are empty.
   options.basic_auth =
       net::BasicAuth{.username = arguments.username, .password = arguments.password.value};
   options.user_agent = context.user_agent;

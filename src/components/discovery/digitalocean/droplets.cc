@@ -4,7 +4,7 @@
 namespace alloy::discovery::digitalocean {
 namespace {
 
-// The first address of that type.
+// Returns the droplet's first address of the given type.
 std::string_view address_of(JsonNode addresses, std::string_view type) {
   for (const JsonNode& address : addresses.elements())
     if (address["type"].text() == type) return address["ip_address"].text();

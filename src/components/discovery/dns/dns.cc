@@ -36,7 +36,7 @@ struct Arguments {
 struct Record {
   std::string host;
   int port = 0;
-  std::string_view target_label;  // Empty for addresses.
+  std::string_view target_label;  // Empty for A and AAAA records.
 };
 
 class Dns final : public RefreshDiscoverer {

@@ -79,7 +79,7 @@ class Docker final : public RefreshDiscoverer {
 
   Arguments arguments_;
   DockerClient client_;
-  std::map<std::string, Container> known_;  // The key is the id.
+  std::map<std::string, Container> known_;  // The key is the container's id.
   MissedJobs missed_{context()};
 };
 
@@ -189,7 +189,8 @@ Task<> Docker::run(TargetSink& sink, StopToken stop) {
   co_await tasks.join();
 }
 
-// A job may come and go between two refreshes. These go on if the engine refuses its events.
+// Events reveal containers that come and go between two refreshes. If the engine refuses to send
+// events, the refreshes still go on.
 Task<> Docker::follow_events(TargetSink* sink, StopToken stop) {
   const std::string path =
       "/events?filters=" +
@@ -212,7 +213,7 @@ Task<> Docker::follow_events(TargetSink* sink, StopToken stop) {
       co_await filling.join();
       status = events->status();
     }
-    // Only a refusal is likely to last. An engine that returns begins its jobs at once.
+    // Only a 4xx status is likely to last. A restarted engine starts its containers at once.
     if (status / 100 != 4) backoff.reset();
     co_await context().clock.sleep(backoff.next(), stop);
   }

@@ -85,7 +85,7 @@ std::vector<MissedJobs::Start> MissedJobs::read(std::string_view bytes) {
     if (!document) continue;
     const JsonNode event = document->root();
     const int64_t time_ns = event["timeNano"].integer();
-    // An answer begins with the last known event.
+    // A new event stream repeats the last known event first.
     if (time_ns <= 0 || std::exchange(latest_ns_, time_ns) == time_ns) continue;
     changed_.notify();
     if (event["Action"].text() != "start") continue;

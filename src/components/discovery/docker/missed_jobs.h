@@ -27,7 +27,7 @@ class MissedJobs {
 
   // Reads how far the last run has followed the events.
   Task<> open();
-  // Stores that and the targets soon after each change, and at the end.
+  // Stores the event position and the targets soon after each change, and at the end.
   Task<> run(StopToken stop);
   // Returns the parameter `since` for a new request. With it, the engine first sends the events
   // that have happened meanwhile.
@@ -42,7 +42,7 @@ class MissedJobs {
 
  private:
   const DiscoveryContext& context_;
-  std::unique_ptr<PositionsFile> stored_;  // It is null if the folder can't be used.
+  std::unique_ptr<PositionsFile> stored_;  // Null if the storage folder can't be used.
   int64_t latest_ns_ = 0;
   std::map<std::string, int64_t> target_until_ns_;  // The key is the id of a container.
   Event changed_;

@@ -78,7 +78,7 @@ struct Stamp {
   dev_t device = 0;
   ino_t inode = 0;
   off_t size = 0;
-  std::pair<time_t, long> modified;  // Seconds and nanoseconds.
+  std::pair<time_t, long> modified;  // The time as seconds and nanoseconds.
   std::pair<time_t, long> changed;
   bool is_sure = false;
 
@@ -104,7 +104,7 @@ Stamp stamp_of(const std::string& path) {
 // The result of reading all files.
 struct FileContent {
   Stamp stamp;
-  std::optional<Result<std::vector<TargetGroup>>> groups;  // None: as the last time.
+  std::optional<Result<std::vector<TargetGroup>>> groups;  // Unset if the file is unchanged.
   size_t guessed_line = 0;                                 // See SavedText.
 };
 struct Scan {
@@ -113,8 +113,7 @@ struct Scan {
   bool has_links = false;  // Through links, a file's content can change with a file of any name.
 };
 
-// All files share the limit for long targets. A file with some is read by each scan, to count
-// again.
+// All files share the limit for long targets, so each scan rereads the files that have any.
 void limit_long_targets(FileContent& content, size_t& long_bytes) {
   if (!content.groups || !*content.groups) return;
   const size_t before = long_bytes;
@@ -133,7 +132,7 @@ Result<Scan> scan_files(const std::vector<std::string>& patterns, const Stamps& 
     TRY(const std::vector<std::string> paths, matching_paths(pattern));
     for (const std::string& path : paths) {
       if (scan.files.contains(path)) continue;
-      FileContent content{.stamp = stamp_of(path)};  // Taken before it is read.
+      FileContent content{.stamp = stamp_of(path)};  // The stamp precedes the read.
       const auto before = known.find(path);
       if (before == known.end() || !before->second.says_same(content.stamp)) {
         if (!former) former.emplace(sink.list());

@@ -139,7 +139,7 @@ void Kubernetes::count(const ObjectType& type, const ChangeCounts& counts) {
   add("update", counts.updated);
 }
 
-// For objects that are only referred to, Grafana Alloy counts services, and changes of pods.
+// For objects outside the role, Grafana Alloy only counts events of services and updates of pods.
 void Kubernetes::count_changes(const ObjectType& type, const ChangeCounts& counts) {
   if (&type == role_.type || &type == &service_type) {
     count(type, counts);

@@ -79,7 +79,7 @@ class Kuma final : public Discoverer {
   Task<> run(TargetSink& sink, StopToken stop) override;
 
  private:
-  // The targets; none when nothing has changed.
+  // Returns the targets, or nothing if they haven't changed.
   Task<Result<std::optional<std::vector<Target>>>> ask(StopToken stop);
   std::string cloud_request() const;
 

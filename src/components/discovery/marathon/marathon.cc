@@ -45,7 +45,7 @@ struct Arguments {
 };
 
 struct Port {
-  int64_t number = 0;  // 0: the task knows.
+  int64_t number = 0;  // 0 means that each task has its own port number.
   JsonNode labels;
 };
 struct Ports {
@@ -105,7 +105,7 @@ TargetGroup group_of(JsonNode app) {
   TargetGroup group{.source = std::string(app["id"].text()), .targets = {}};
   Ports ports = ports_of(app);
   for (const JsonNode& task : app["tasks"].elements()) {
-    // All tasks have the same number of ports; where the application names none, the first task's.
+    // All tasks have equally many ports. If the application names none, the first task's are used.
     if (ports.list.empty())
       for (const JsonNode& port : task["ports"].elements())
         ports.list.push_back({port.integer(), {}});
@@ -155,7 +155,7 @@ Task<Result<std::vector<TargetGroup>>> Marathon::refresh(StopToken stop) {
 
 Result<std::unique_ptr<Discoverer>> make(Arguments arguments, const DiscoveryContext& context) {
   if (const std::string& path = arguments.auth_token_file; !path.empty()) {
-    // A wrong path shows at once; the token itself is read for each request.
+    // Reading the file now reports a wrong path early. The token is read again for each request.
     if (auto token = read_file(path); !token)
       return std::unexpected(
           std::move(token).error().with_context("unable to read auth token file " + path));

@@ -16,14 +16,14 @@ std::string variable(std::initializer_list<const char*> names) {
   return {};
 }
 
-// {"id":…} or {"name":…}; empty if neither is given.
+// Returns {"id":…} or {"name":…}, or an empty text if neither is given.
 std::string by_id_or_name(const std::string& id, const std::string& name) {
   if (!id.empty()) return fmt::format("{{\"id\":{}}}", json_string(id));
   if (!name.empty()) return fmt::format("{{\"name\":{}}}", json_string(name));
   return {};
 }
 
-// The user of a password or of an application credential's name. Members in the order of names.
+// Returns the user as JSON with sorted keys, for a password or a named application credential.
 Result<std::string> user(const Login& login, bool with_password) {
   const std::string password =
       with_password ? fmt::format(",\"password\":{}", json_string(login.password)) : std::string();

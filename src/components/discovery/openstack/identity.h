@@ -23,7 +23,7 @@ struct Login {
   std::string credential_secret;
 };
 
-// From the variables that OpenStack's own tools read (OS_AUTH_URL, …).
+// Reads the login from the variables that OpenStack's own tools use (OS_AUTH_URL, …).
 Login login_from_environment();
 
 // The body of the request for a token. Fails when something needed is missing.

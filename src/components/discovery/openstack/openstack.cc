@@ -98,7 +98,7 @@ class OpenStack final : public CloudDiscoverer {
         arguments_(std::move(arguments)) {}
 
  private:
-  // A token, and where it leads.
+  // A token, and the login response with the catalog of services.
   struct Session {
     std::string token;
     JsonDocument answer;

@@ -87,7 +87,7 @@ void put_common(TargetBuilder& builder, JsonNode server, const Addresses& addres
 
 using Members = std::initializer_list<std::pair<std::string_view, JsonNode>>;
 
-// Texts as they are; numbers and flags, which count as 0 and false where they are missing, as text.
+// Says how a member is formatted. Missing numbers count as 0, and missing flags as false.
 enum class MemberKind : unsigned char { text, number, flag };
 void put_members(TargetBuilder& builder, std::string_view prefix, MemberKind kind,
                  Members members) {
@@ -212,7 +212,7 @@ Task<Result<std::vector<TargetGroup>>> OvhCloud::refresh(StopToken stop) {
     }
     context().logger.warn("could not get the details of a server",
                           {{"server", name}, {"err", target.error()}});
-    // It is still there, so what is known of it counts.
+    // The server is still listed, so its last known details are kept.
     if (const auto before = known_.find(name); before != known_.end()) servers.insert(*before);
   }
   CO_TRY(names.check());

@@ -88,7 +88,7 @@ std::string_view container_of(const Target& target) {
   return target.get("__meta_docker_container_id");
 }
 
-// The labels of both; where they disagree, the container's.
+// Merges the labels of a process and its container; the container's win in a conflict.
 Target merged(const Target& process, const Target& container) {
   LabelBuilder builder;
   builder.reset(process.labels());

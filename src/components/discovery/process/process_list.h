@@ -19,15 +19,15 @@ struct Facts {
   bool cgroup_path = false;
 };
 
-// A target a process. Processes that end meanwhile, or may not be looked at, are left out. `proc`
-// is where the kernel's file system is mounted.
+// Returns one target per process, except for processes that end meanwhile or can't be read. `proc`
+// is the mount point of procfs.
 Result<std::vector<Target>> list_processes(const Facts& facts, const std::string& proc = "/proc");
 
 // The id of the container that a process is in, from its cgroup file: 64 hexadecimal digits at the
 // end of a path. Empty for none.
 std::string container_id_of(std::string_view cgroup);
 
-// Gives processes the labels of the container they run in. What is joined by no process comes too.
+// Gives processes the labels of their containers. Containers without a process are included too.
 std::vector<Target> join_containers(const std::vector<Target>& processes,
                                     const TargetList& containers);
 

@@ -50,16 +50,16 @@ std::string describe_list(const TargetList& targets) {
   return out + "]";
 }
 
-// A list that takes little isn't refused for the memory of others.
+// Relabelling is only refused if it has itself used a large part of the memory.
 bool has_filled_memory(uint64_t bytes_before) {
   const uint64_t limit = program_memory_limit();
   const uint64_t now = limit > 0 ? resident_bytes() : 0;
   return now > limit && now > bytes_before + limit / 8;
 }
 
-// Shares targets that the rules don't change. Labels with an empty value are removed.
-// `labels_max` is the most that the changed ones have had together. So many always have room, since
-// they replace the last output.
+// Targets that the rules don't change are shared. Labels with an empty value are removed.
+// `labels_max` is the highest total of labels that the changed targets have had. That many are
+// always allowed, since they replace the last output.
 Result<TargetList> relabel_all(const RelabelRules& rules, const TargetList& targets,
                                size_t& labels_max) {
   std::vector<Target> output;

@@ -123,7 +123,7 @@ Target bare_metal_target(JsonNode server, const std::vector<JsonDocument>& offer
   return builder.build();
 }
 
-// Puts the addresses of an instance, and returns the one to reach it by.
+// Adds labels for an instance's addresses, and returns the address for its target.
 std::string_view put_addresses(TargetBuilder& builder, JsonNode server) {
   std::vector<std::string_view> v4;
   std::vector<std::string_view> v6;
@@ -209,7 +209,7 @@ class Scaleway final : public CloudDiscoverer {
 Scaleway::Parameters Scaleway::filters(std::string order_by, std::string order) const {
   Parameters parameters = {{std::move(order_by), std::move(order)}};
   if (!arguments_.name_filter.empty()) parameters.emplace("name", arguments_.name_filter);
-  // The interface for instances wants all tags together, the other one each by itself.
+  // The instance API wants the tags joined by commas, and the bare metal API one per parameter.
   std::string joined;
   for (const std::string& tag : arguments_.tags_filter) {
     if (arguments_.role == Role::baremetal) parameters.emplace("tags", tag);

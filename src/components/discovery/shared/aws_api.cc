@@ -24,7 +24,7 @@ struct Complaint {
 
 Complaint complaint_of(const net::Response& response) {
   if (const auto root = parse_xml(response.body)) {
-    // EC2 puts it one level deeper than the others.
+    // EC2 nests the error one level deeper than other services.
     const XmlElement& error = root->has("Error") ? (*root)["Error"] : (*root)["Errors"]["Error"];
     return {error["Code"].text, error["Message"].text};
   }
@@ -32,7 +32,7 @@ Complaint complaint_of(const net::Response& response) {
     const JsonNode root = document->root();
     if (root.is_object()) {
       const std::string_view type = root["__type"].text();
-      // Some say in a header what it is: "NotFoundException:https://…".
+      // Some services put the error's type in a header: "NotFoundException:https://…".
       const std::string_view code = type.empty() ? response.headers.get("X-Amzn-Errortype") : type;
       return {std::string(code.substr(0, code.find(':'))), std::string(root["message"].text())};
     }
@@ -70,8 +70,8 @@ Result<AwsApi> AwsApi::create(AwsPlace place, std::string service,
   settle_client(place.client, context);
   AwsApi api(std::move(place), std::move(service), context);
   TRY(api.client_, make_client(api.place_.client, context));
-  // The way to AWS is the same for those who give credentials, but what this client proves itself
-  // with is nothing for them.
+  // Requests for credentials use the same connection settings, but must not carry this client's
+  // authentication or headers.
   net::HttpClientOptions internet = api.place_.client.options(context.user_agent);
   internet.basic_auth.reset();
   internet.authorization.reset();

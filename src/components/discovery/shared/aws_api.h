@@ -14,7 +14,7 @@ struct AwsPlace {
   Secret secret_key;
   std::string profile;
   std::string role_arn;
-  // Not everywhere, or elsewhere in the order of arguments:
+  // The following arguments aren't in every component, or are at another place in its schema.
   std::string external_id = {};
   HttpClientArguments client = {};
 
@@ -37,7 +37,7 @@ Result<> complete_region(std::string& region, const std::string& profile, std::s
 // AwsApi signs this request before it sends it.
 struct AwsRequest {
   std::string method = "POST";
-  std::string target = "/";  // Path and query, escaped.
+  std::string target = "/";  // The escaped path and query.
   net::Headers headers = {};
   std::string body = {};
 };

@@ -1,4 +1,4 @@
-// Questions to Consul's HTTP API.
+// Sends requests to Consul's HTTP API.
 #include "components/discovery/shared/consul_client.h"
 
 #include <charconv>

@@ -27,7 +27,7 @@ class ConsulClient {
                                      const DiscoveryContext& context);
 
   // Fails unless the status is 200 (or `expects` says it is fine). The timeout is longer than
-  // Consul may let a question wait.
+  // Consul may hold a blocking query.
   Task<Result<ConsulAnswer>> ask(std::string path,
                                  std::multimap<std::string, std::string> parameters, StopToken stop,
                                  bool (*expects)(int status) = nullptr) const;
@@ -37,7 +37,7 @@ class ConsulClient {
 
   std::string url_;
   std::string token_;
-  std::multimap<std::string, std::string> usual_parameters_;  // Unless a question has its own.
+  std::multimap<std::string, std::string> usual_parameters_;  // A request may override these.
   std::unique_ptr<net::HttpClient> client_;
 };
 

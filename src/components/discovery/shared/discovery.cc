@@ -39,7 +39,7 @@ void TargetSink::replace(std::vector<TargetGroup> groups) {
   MutexLock lock(mutex_);
   const bool is_first = std::exchange(is_beginning_, false);
   if (is_first && is_hasty_) has_first_list_ = true;
-  // That there is nobody is news at first, too.
+  // The first result is published even if it is empty.
   if (groups_.replace(std::move(groups)) || is_first) changed_.notify();
 }
 
@@ -135,7 +135,7 @@ Task<> DiscoveryRunner::publish_changes(StopToken stop) {
   }
 }
 
-// For live debugging.
+// Shows the targets to live debugging.
 void DiscoveryRunner::show(const TargetList& targets) const {
   const LiveDebugging::Channel channel(context_.services.find<LiveDebugging>(), global_id_);
   if (!channel.is_watched()) return;

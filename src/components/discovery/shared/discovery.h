@@ -42,12 +42,12 @@ class TargetSink {
   // This discoverer's targets may be short-lived, so a change after a quiet time doesn't wait.
   void publish_promptly() { is_prompt_ = true; }
 
-  // The rest is for the component. What comes next is from another discoverer: with its first
-  // groups, those of the one before go.
+  // The remaining functions are for the component. begin() announces a new discoverer, whose first
+  // groups replace those of the previous one.
   void begin();
   Event& changed() { return changed_; }
   bool is_prompt() const { return is_prompt_; }
-  // The first complete list is to be published at once: no more news can follow soon.
+  // Asks for the first complete list to be published at once, since no change can follow soon.
   void hasten() {
     MutexLock lock(mutex_);
     is_hasty_ = true;
@@ -75,7 +75,7 @@ class TargetSink {
 class Discoverer {
  public:
   virtual ~Discoverer() = default;
-  // Both outlive the call.
+  // The sink and the discoverer must outlive the call.
   virtual Task<> run(TargetSink& sink, StopToken stop) = 0;
 };
 
@@ -99,7 +99,7 @@ class DiscoveryRunner {
                   std::function<void(std::string)> set_health);
 
   const DiscoveryContext& context() const { return context_; }
-  // From now on this one, instead of the one before. On the component's strand.
+  // Replaces the discoverer. Call it on the component's strand.
   void set(std::unique_ptr<Discoverer> discoverer);
   Task<> run(StopToken stop);
 

@@ -7,7 +7,7 @@
 namespace alloy::discovery {
 namespace {
 
-// {"status":{"running":true}}
+// Encodes the filters as Docker wants them: {"status":{"running":true}}.
 std::string filters_json(const std::vector<DockerFilterArguments>& filters) {
   std::map<std::string, JsonObject> all;
   for (const auto& filter : filters)

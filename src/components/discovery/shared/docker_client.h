@@ -45,7 +45,7 @@ using NetworkLabels = std::map<std::string, std::vector<std::pair<std::string, s
 NetworkLabels read_networks(JsonNode networks, std::string_view prefix);
 void put_network(TargetBuilder& builder, const NetworkLabels& networks, std::string_view id);
 
-// The address of "10.0.0.1/24".
+// Returns "10.0.0.1" for "10.0.0.1/24".
 std::string_view without_prefix_length(std::string_view address);
 
 }  // namespace alloy::discovery

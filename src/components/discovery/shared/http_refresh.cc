@@ -1,4 +1,4 @@
-// Asking HTTP servers.
+// Sends the HTTP requests of discoverers.
 #include "components/discovery/shared/http_refresh.h"
 
 #include "base/text.h"

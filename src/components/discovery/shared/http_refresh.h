@@ -41,7 +41,7 @@ struct TransportArguments {
 
 using ClientPointer = std::unique_ptr<net::HttpClient>;
 
-// For discoveries whose HTTP settings Grafana Alloy takes unchecked: settles them, with a warning.
+// Resolves conflicting HTTP settings with a warning, where Grafana Alloy doesn't check them.
 void settle_client(HttpClientArguments& arguments, const DiscoveryContext& context);
 
 Result<ClientPointer> make_client(const HttpClientArguments& arguments,
@@ -60,7 +60,7 @@ class HttpRefreshDiscoverer : public RefreshDiscoverer {
   // Fails unless the status is 2xx: "<what>: server returned HTTP status 500 Internal Server
   // Error".
   Task<Result<net::Response>> fetch_good(net::Request request, StopToken stop) const;
-  // The JSON of a good answer.
+  // Fetches a URL, and parses a 2xx response as JSON.
   Task<Result<JsonDocument>> fetch_json(std::string url, net::Headers headers,
                                         StopToken stop) const;
   const ClientPointer& client() const { return client_; }

@@ -1,4 +1,4 @@
-// Asking at an interval.
+// Runs a discoverer's refresh at an interval.
 #include "components/discovery/shared/refresh.h"
 
 #include <boost/asio/co_spawn.hpp>
@@ -33,7 +33,7 @@ Task<> RefreshDiscoverer::run(TargetSink& sink, StopToken stop) {
   while (!stop.stop_requested()) {
     const SteadyTime started = context_.clock.steady();
     co_await look(sink, stop);
-    // From start to start; a look that took longer than that is followed at once.
+    // The interval counts from start to start, so a slower refresh is followed by the next at once.
     if (stop.stop_requested()) break;
     co_await context_.clock.sleep_until(
         std::max(started + interval_, context_.clock.steady() + 1ms), stop);
@@ -64,7 +64,7 @@ Task<> RefreshDiscoverer::look(TargetSink& sink, StopToken stop) {
       ScopedExecutor<FormerTargets>{co_await asio::this_coro::executor, former};
   auto groups =
       co_await asio::co_spawn(sharing, refresh_within_allowance(stop), asio::use_awaitable);
-  *former = FormerTargets();  // A connection may keep the executor.
+  *former = FormerTargets();  // Free the old targets; a connection may keep the executor.
   if (stop.stop_requested()) co_return;
   const Duration duration = context_.clock.steady() - started;
   durations_.observe(duration, {{"config", ""}, {"mechanism", mechanism_}});

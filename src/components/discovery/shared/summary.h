@@ -16,12 +16,12 @@ namespace alloy::discovery {
 
 class Summary {
  public:
-  // Its series appear in `registry` as long as that lives.
+  // The summary's series appear in `registry` for as long as the registry lives.
   Summary(MetricRegistry& registry, Clock& clock, std::string name, std::string help);
 
   // Makes the series with these labels appear before the first observation.
   void add(const MetricLabels& labels);
-  // From any thread.
+  // Any thread may call this.
   void observe(Duration duration, const MetricLabels& labels = {});
 
  private:

@@ -137,7 +137,7 @@ class Zookeeper final : public Discoverer {
   const DiscoveryContext& context_;
   std::mt19937 random_{std::random_device{}()};
   int32_t last_id_ = 0;
-  bool is_outdated_ = false;  // A notification has come.
+  bool is_outdated_ = false;  // A watch has reported a change.
 };
 
 Task<Result<tcp::endpoint>> Zookeeper::choose_server() {
@@ -151,7 +151,7 @@ Task<Result<tcp::endpoint>> Zookeeper::choose_server() {
       colon == std::string::npos ? std::string(usual_port) : server.substr(colon + 1);
   CO_TRY(const auto addresses, co_await net::lookup_host(context_.executor.blocking(), host));
   boost::system::error_code error;
-  // The next attempt may find one that answers.
+  // A random address is chosen, so that the next attempt may find one that answers.
   const size_t chosen = std::uniform_int_distribution<size_t>(0, addresses.size() - 1)(random_);
   const auto address = asio::ip::make_address(addresses.at(chosen), error);
   if (error) co_return fail(fmt::format("{}: {}", server, error.message()));
@@ -236,7 +236,7 @@ Task<Result<>> Zookeeper::look(Connection* connection, TargetSink* sink, StopTok
     CO_TRY(const auto data, co_await ask(connection, Operation::get_data, path, stop));
     CO_TRY(const auto list, co_await ask(connection, Operation::get_children, path, stop));
     if (!data || !list) {
-      // Tells when it is made.
+      // Watch the missing node, to be notified when it is created.
       CO_TRY(co_await ask(connection, Operation::exists, path, stop));
       continue;
     }

@@ -60,11 +60,11 @@ uint32_t read_frame_size(std::string_view head) {
 std::string connect_request(int32_t timeout_milliseconds) {
   std::string message;
   put<int32_t>(message, 0);  // The protocol's version.
-  put<int64_t>(message, 0);  // The last change seen: none.
+  put<int64_t>(message, 0);  // The last transaction seen: none.
   put(message, timeout_milliseconds);
-  put<int64_t>(message, 0);  // A new session.
+  put<int64_t>(message, 0);  // The session id 0 asks for a new session.
   put_text(message, std::string(password_size, '\0'));
-  message += '\0';  // Not only for reading.
+  message += '\0';  // The session isn't read-only.
   return framed(message);
 }
 
@@ -94,7 +94,7 @@ Result<Reply> parse_reply(std::string_view message) {
   Reader reader(message);
   Reply reply;
   TRY(reply.id, reader.number<int32_t>());
-  TRY(reader.number<int64_t>());  // The change that the answer is as of.
+  TRY(reader.number<int64_t>());  // The server's transaction id (zxid) is ignored.
   TRY(reply.error, reader.number<int32_t>());
   reply.body = reader.rest();
   return reply;

@@ -17,7 +17,7 @@ inline constexpr size_t frame_head_size = 4;
 inline constexpr size_t message_size_max = 16 << 20;
 uint32_t read_frame_size(std::string_view head);
 
-// Whole frames.
+// These functions return whole frames, including the size.
 std::string connect_request(int32_t timeout_milliseconds);
 std::string ping_request();
 // Asks about a node, and for one notification when that changes.
@@ -35,7 +35,7 @@ Result<int32_t> parse_session(std::string_view message);
 struct Reply {
   int32_t id = 0;
   int32_t error = 0;
-  std::string_view body;  // A part of the message.
+  std::string_view body;  // The body points into the message.
 };
 Result<Reply> parse_reply(std::string_view message);
 Result<std::vector<std::string>> parse_children(std::string_view body);

@@ -148,7 +148,7 @@ Task<Result<std::vector<TargetGroup>>> Uyuni::refresh(StopToken stop) {
   }
   auto targets = co_await find_targets(std::move(stop));
   if (!targets) {
-    token_.clear();  // Perhaps it is no longer valid.
+    token_.clear();  // The token may have expired.
     co_return std::unexpected(std::move(targets).error());
   }
   co_return single_group(url_, *std::move(targets));

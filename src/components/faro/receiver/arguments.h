@@ -109,7 +109,7 @@ struct SourceMapsArguments {
   bool download = true;
   std::vector<std::string> download_from_origins = {"*"};
   Duration download_timeout = 1s;
-  // Always there. As an optional block it is shown even if it has only defaults.
+  // The block is always present. It is optional so that it is shown even if it has only defaults.
   std::optional<SourceMapCacheArguments> cache = SourceMapCacheArguments();
   std::vector<SourceMapLocationArguments> locations;
 

@@ -7,7 +7,7 @@
 namespace alloy::faro::receiver {
 namespace {
 
-// Names come from outside: so many are limited by themselves, the others together.
+// Clients choose application names, so only this many get their own bucket; the rest share one.
 constexpr size_t applications_max = 1000;
 
 }  // namespace
@@ -39,7 +39,7 @@ bool RateLimits::allows_any() {
   return take(common_);
 }
 
-// A bucket that is full again is like one that isn't there.
+// A bucket that has refilled behaves like a new one, so it can be removed.
 void RateLimits::forget_full() {
   const SteadyTime now = clock_.steady();
   std::erase_if(applications_, [&](const auto& known) {

@@ -12,7 +12,7 @@
 
 namespace alloy::faro::receiver {
 
-// From any thread.
+// This class is thread-safe.
 class RateLimits {
  public:
   RateLimits(Clock& clock, MetricRegistry& metrics) : clock_(clock), metrics_(metrics) {}
@@ -24,7 +24,7 @@ class RateLimits {
   bool allows(const std::string& application, const std::string& environment);
 
  private:
-  using Application = std::pair<std::string, std::string>;  // Its name and environment.
+  using Application = std::pair<std::string, std::string>;  // The name and the environment.
   struct Bucket {
     double tokens = 0;
     SteadyTime filled_at;

@@ -12,7 +12,7 @@
 namespace alloy::faro::receiver {
 namespace {
 
-// Payloads that don't say how large they are, and what compressed ones may become.
+// The size limit for payloads of unknown length, and for compressed ones after decompression.
 constexpr size_t body_bytes_max = 64 << 20;
 // Grafana Alloy parses a payload before it looks at the key, so a broken one gets 400 in any case.
 // That is harmless for one that arrives together with its headers.
@@ -225,7 +225,7 @@ Task<Result<>> Service::pass_on(wire::FaroPayload payload, SettingsPointer setti
 Task<Result<>> Service::deliver(std::string_view exporter, HandOn hand_on, StopToken stop) {
   struct Waiting {
     Event settled;
-    Delivery::Settlement settlement;  // It is read after the event.
+    Delivery::Settlement settlement;  // Read it only after `settled` is notified.
   };
   const auto waiting = std::make_shared<Waiting>();
   Result<> passed = hand_on(Delivery::create([waiting](const Delivery::Settlement& settlement) {

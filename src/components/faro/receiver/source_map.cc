@@ -51,7 +51,7 @@ std::string folder_of(std::string_view path) {
   return std::string(path.substr(0, path.rfind('/') + 1));
 }
 
-// Without "." and "..", as far as there is something to go up from.
+// Resolves "." and ".." in a path, as far as there are parent folders.
 std::string clean_path(std::string_view path) {
   std::vector<std::string_view> parts;
   while (!path.empty()) {

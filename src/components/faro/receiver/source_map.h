@@ -16,8 +16,8 @@ class SourceMap {
  public:
   struct Place {
     std::string file;
-    std::string function;  // Empty if the map doesn't say.
-    int64_t line = 0;      // From 1, columns from 0.
+    std::string function;  // Empty if the map names no function.
+    int64_t line = 0;      // Lines count from 1, and columns from 0.
     int64_t column = 0;
   };
 
@@ -43,7 +43,7 @@ class SourceMap {
   std::string resolve(std::string_view source, std::string_view root) const;
 
   std::string url_;
-  size_t root_bytes_ = 0;  // Each source has a copy of its root.
+  size_t root_bytes_ = 0;  // The sum of the roots that all sources have copied.
   std::vector<Mapping> mappings_;
   std::vector<std::string> sources_;
   std::vector<std::string> names_;

@@ -106,7 +106,7 @@ Result<std::string> decode_data_url(std::string_view url) {
   const std::string_view data = url.substr(comma + 1);
   if (url.substr(0, comma).ends_with(";base64"))
     return decode_base64(data, Base64Alphabet::standard);
-  std::string kept;  // In a path a plus sign is one.
+  std::string kept;  // In a data URL, "+" doesn't stand for a space.
   for (const char c : data) c == '+' ? kept += "%2B" : kept += c;
   return net::unescape_query(kept);
 }
@@ -262,7 +262,7 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::stri
                                                    size_t* loads_left, StopToken stop) {
   const std::string key = fmt::format("{} {}", script, release);
   if (key.size() > key_bytes_max) co_return nullptr;
-  MemoryClaim::forbid_interruption();  // Others would wait for ever for an entry that is begun.
+  MemoryClaim::forbid_interruption();  // Others would wait forever for an unfinished entry.
   while (true) {
     const auto ready = std::make_shared<Event>();
     {
@@ -288,12 +288,12 @@ Task<SourceMaps::SourceMapPointer> SourceMaps::get(std::string script, std::stri
   const MutexLock lock(mutex_);
   Entry& entry = entries_[key];
   for (const auto& waiting : std::exchange(entry.waiting, {})) waiting->notify();
-  // Whose page was closed meanwhile has learnt nothing about the source map.
+  // A load that was cancelled, as by a closed page, must not be cached as a missing source map.
   if (!map && stop.stop_requested()) {
     entries_.erase(key);
     co_return nullptr;
   }
-  // One that is larger than all may be serves once, and counts as missing then.
+  // A source map larger than the whole cache is used once, and then counts as missing.
   if (const size_t bytes = map ? map->size_bytes() : 0;
       bytes > 0 && bytes <= options_.kept_bytes_max) {
     make_room(bytes);

@@ -1,5 +1,5 @@
-// The source maps of applications: from files, other places, or beside their scripts. What was
-// found is kept, and so is that there was nothing.
+// Finds the source maps of applications in files, at configured URLs, or beside their scripts. Both
+// found and missing source maps are cached.
 #pragma once
 
 #include <map>
@@ -50,7 +50,7 @@ class SourceMaps {
  private:
   using SourceMapPointer = std::shared_ptr<const SourceMap>;
   struct Entry {
-    SourceMapPointer map;  // Null if there is none.
+    SourceMapPointer map;  // Null if no source map was found.
     bool is_ready = false;
     SteadyTime used_at;  // For failures, the time of the failure.
     std::vector<std::shared_ptr<Event>> waiting;
@@ -62,7 +62,7 @@ class SourceMaps {
     std::string url;  // The base URL of its sources.
   };
 
-  // It loads the source map only if `loads_left` allows it, and counts that down.
+  // Returns the source map, but only loads it if `loads_left` allows, and then decrements that.
   Task<SourceMapPointer> get(std::string script, std::string release, size_t* loads_left,
                              StopToken stop);
   // Returns null if there is none, or if it can't be read.
@@ -75,16 +75,16 @@ class SourceMaps {
   Task<std::optional<std::string>> read(std::string path, std::string script);
   bool is_expired(const Entry& entry) const;
   Entries::iterator forget(Entries::iterator known) REQUIRES(mutex_);
-  // For one more of this size.
+  // Evicts source maps until a new one of this size fits.
   void make_room(size_t bytes) REQUIRES(mutex_);
   void count_cached(const std::string& key, int change);
-  std::string origin_of(std::string_view url);  // As metrics have it.
+  std::string origin_of(std::string_view url);  // Returns the origin as a metric label.
 
   const Options options_;
   CountedNames<std::string> origins_{"(others)"};
   Mutex mutex_;
   Entries entries_ GUARDED_BY(mutex_);
-  size_t kept_bytes_ GUARDED_BY(mutex_) = 0;  // The size of their source maps.
+  size_t kept_bytes_ GUARDED_BY(mutex_) = 0;  // The total size of the cached source maps.
 };
 
 // Returns the URL in the last source map comment of a script, or "".

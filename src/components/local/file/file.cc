@@ -114,7 +114,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   bool is_readable_ = false;
   std::atomic<bool> is_poll_due_ = false;
   std::string behind_links_;
-  Event changed_;  // The file may have changed, or the arguments.
+  Event changed_;  // The file or the arguments may have changed.
   mutable Mutex mutex_;
   std::shared_ptr<const void> hold_ GUARDED_BY(mutex_);
   FileSnapshotPointer files_ GUARDED_BY(mutex_);
@@ -168,7 +168,7 @@ void File::publish(std::string content) {
   report_healthy("read file");
 }
 
-// Takes note of what a detector made it read.
+// Handles the result of a read that the change detector has triggered.
 void File::notice(Result<std::string> content) {
   if (content) {
     if (!is_readable_ || std::hash<std::string>()(*content) != published_hash_)
@@ -252,7 +252,7 @@ Task<> File::follow(StopToken stop) {
                         arguments_.is_secret ? secret_writer_wait_max : writer_wait_max, stop);
     if (updates == updates_ && !arguments_.is_secret)
       co_await wait_while(may_lack_rest, arguments_, secret_writer_wait_max, stop);
-    if (updates != updates_) changed_.notify();  // The next call owes the poll that is due.
+    if (updates != updates_) changed_.notify();  // The next call has to make the due poll.
     if (updates != updates_ || stop.stop_requested()) co_return;
     const auto [hold, files] = take_request();
     // A polled file that is read out of turn may be half written, and would stay so until the next

@@ -115,7 +115,7 @@ Task<> FileMatch::run(StopToken stop) {
     }
     former = TargetList(std::make_shared<const Targets>(
         std::move(found.targets), Targets::Origins{patterns_with_age(*arguments).pointer()}));
-    // Once for each set of arguments: it would be the same each time.
+    // Errors are logged once per set of arguments, since each search would repeat them.
     if (arguments != std::exchange(seen, arguments))
       for (const auto& [pattern, error] : found.errors)
         logger().error("error getting paths", {{"path", pattern}, {"err", error}});
@@ -130,7 +130,7 @@ Task<> FileMatch::run(StopToken stop) {
 // Ends early when there are new arguments, or when one of the folders changes.
 Task<> FileMatch::pause(file_tail::SearchedFolders folders, Duration duration, StopToken stop) {
   pause_ = StopSource();
-  // It has a copy, as it may be called on another thread while pause_ is replaced.
+  // The callback copies pause_, as it may run on another thread while pause_ is replaced.
   const std::stop_callback on_stop(stop, [pause = pause_]() mutable { pause.request_stop(); });
   co_await folders.wait_for_change({clock(), options().executor, duration}, pause_.get_token());
 }

@@ -17,8 +17,8 @@ namespace alloy::local::file_match {
 struct Query {
   TargetList patterns;
   Duration ignore_older_than = Duration::zero();
-  file_tail::FileTable* table = nullptr;  // It learns of the files that are too old.
-  StopToken stop = {};                    // It ends the search, whose result is then of no use.
+  file_tail::FileTable* table = nullptr;  // The table is told which files are too old.
+  StopToken stop = {};                    // A stop ends the search with a useless result.
 };
 
 // The targets of a search and what went wrong in it.

@@ -23,7 +23,7 @@ struct Exports {
   }
 };
 
-// Sorted by name.
+// Formats the labels as JSON, sorted by name.
 std::string to_json(std::span<const Label> labels) {
   std::vector<Label> sorted(labels.begin(), labels.end());
   std::ranges::sort(sorted, {}, &Label::name);
@@ -38,7 +38,7 @@ std::string to_json(std::span<const Label> labels) {
   return json;
 }
 
-// With three decimals, as the program's log shows times.
+// Formats a time with three decimals, as the program's log does.
 std::string time_text(int64_t unix_ns) {
   const int64_t milliseconds = floor_divide(unix_ns, 1'000'000);
   const int64_t seconds = floor_divide(milliseconds, 1000);
@@ -72,7 +72,8 @@ class Receiver final : public LogsReceiver {
   const SeriesStore& store_;
   const Logger logger_;
   const std::string name_;
-  Counter entries_;  // It isn't in the registry, because a sender may keep the receiver for longer.
+  // The counter isn't in the registry, since senders may keep the receiver longer.
+  Counter entries_;
 };
 
 class Echo final : public ComponentWith<Arguments, Exports> {

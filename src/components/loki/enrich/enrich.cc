@@ -93,7 +93,7 @@ class Enrichment {
   SeriesStore& store_;
   Arguments arguments_;
   std::unordered_map<std::string_view, const Target*> by_value_;
-  // Both ends are held: an address means one stream as long as it is remembered.
+  // Both series are kept alive, so that the key's address can't be reused for another stream.
   std::unordered_map<const Series*, std::pair<SeriesRef, SeriesRef>> results_;
   size_t bytes_ = 0;
   LabelBuilder builder_;
@@ -105,7 +105,7 @@ class Receiver final : public LinesRelay {
   Receiver(SeriesStore& store, const Options& component) : LinesRelay(component), store_(store) {}
 
   void configure(Arguments arguments) {
-    set_next({arguments.forward_to}, {});  // It only adds labels.
+    set_next({arguments.forward_to}, {});  // Enriching only adds labels.
     const MutexLock lock(mutex_);
     enrichment_ = std::make_shared<Enrichment>(store_, std::move(arguments));
   }

@@ -12,8 +12,8 @@
 
 namespace alloy::loki::process {
 
-// Everything in the scratch memory counts by itself. No stage gets a line that is beyond the
-// budget, so only loops within a stage have to ask.
+// Scratch memory is counted automatically. No stage gets a line that has exceeded the budget, so
+// only loops within a stage have to check it.
 class BatchBudget {
  public:
   static constexpr size_t batch_bytes_base = size_t{128} << 20;
@@ -25,8 +25,8 @@ class BatchBudget {
     charged_ = shares_ = 0;
     batch_end_ = line_end_ = taken() + batch_bytes_base;
   }
-  // A line brings its own share, and gets less than half of the rest. Lines that are too costly
-  // therefore leave enough for the others, unless there are about a hundred of them.
+  // Each line gets a budget by its size, plus less than half of what the batch has left. Costly
+  // lines therefore leave enough for the others, unless there are about a hundred of them.
   void begin_line(size_t bytes) {
     const size_t left = batch_end_ - std::min(batch_end_, taken());
     const size_t share = growth_max * (bytes + empty_line_bytes);
@@ -41,7 +41,7 @@ class BatchBudget {
   void charge_reading(size_t bytes) { charged_ += bytes / 8; }
   bool is_exceeded() const { return taken() > line_end_; }
   void spend_line() { charged_ += line_end_ + 1 - std::min(line_end_ + 1, taken()); }
-  // A stage that doesn't ask, or takes other memory than the scratch, is ended at this much.
+  // The hard limit for a stage that doesn't check the budget, or allocates outside the scratch.
   size_t ceiling_bytes() const {
     // The source has up to two copies of the line.
     const size_t room = room_ - std::min(room_, 2 * line_bytes_);
@@ -54,11 +54,11 @@ class BatchBudget {
   size_t taken() const { return scratch_.bytes() + charged_; }
 
   const Scratch& scratch_;
-  // The line is dropped at the ceiling, so it gets all that a program at rest leaves of the limit.
+  // A line that hits the ceiling is dropped, so it may use all memory an idle program leaves free.
   const size_t room_ = bytes_of_share({}) / 4 * 3;
   size_t line_bytes_ = 0;
   size_t charged_ = 0;
-  size_t shares_ = 0;  // The lines of the batch have brought this much.
+  size_t shares_ = 0;  // The sum of the budgets of the batch's lines.
   size_t batch_end_ = 0;
   size_t line_end_ = 0;
 };

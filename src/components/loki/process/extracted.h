@@ -121,7 +121,7 @@ class Extracted {
     others_.assign({});
   }
 
-  // Absent ones are absent values.
+  // A name that isn't set gives an absent value.
   const ExtractedValue& operator[](NameId id) const { return values_[id]; }
   void set(NameId id, ExtractedValue value) {
     if (values_[id].is_absent()) used_.push_back(id);
@@ -134,12 +134,12 @@ class Extracted {
   const ExtractedValue* find(std::string_view name) const;
   void set(std::string_view name, ExtractedValue value);
 
-  // Calls `each(name, value)` for all of them.
+  // Calls `each(name, value)` for every extracted value.
   template <class Each>
   void for_each(Each each) const {
     for (size_t i = 0; i < used_.size(); ++i) {
       const NameId id = used_[i];
-      // One that was erased and set again is in the list twice.
+      // A name that was erased and set again is in the list twice.
       if (values_[id].is_absent() || is_repeated(i)) continue;
       each(names_->name(id), values_[id]);
     }

@@ -14,7 +14,7 @@ class FlushOrder {
  public:
   enum class Kind : unsigned char { batch, flush };
 
-  // It covers the stages and the receivers, and must not live across a co_await.
+  // A turn is held while stages and receivers run, and must not live across a co_await.
   class Turn {
    public:
     Turn(FlushOrder& order, Kind kind) : order_(order), kind_(kind) { order_.begin(kind_); }
@@ -28,7 +28,7 @@ class FlushOrder {
   };
 
  private:
-  // A receiver may wait for a thread that waits here, so the order gives way in the end.
+  // A receiver may wait for a thread that waits here, so the order is given up after this time.
   static constexpr std::chrono::seconds wait_max{2};
 
   void begin(Kind kind) {

@@ -92,7 +92,7 @@ bool SeriesCache::has_labels(Entry& entry, std::span<const Label> labels) {
 
 // A new set mostly differs from the last one in a single value, so only that goes to the pool.
 SeriesRef SeriesCache::intern(std::span<const Label> labels) {
-  const MemoryClaim::Shield shield;  // The pool mustn't be left by an exception.
+  const MemoryClaim::Shield shield;  // No exception may interrupt the label pool.
   LabelPool& pool = store_.pool();
   pairs_.reserve(labels.size());
   for (size_t i = 0; i < labels.size(); ++i) {

@@ -31,11 +31,11 @@ class LineLabels {
     is_changed_ = true;
   }
 
-  // Sorted by name.
+  // Returns the labels, sorted by name.
   std::span<const Label> get() const {
     return is_changed_ ? std::span<const Label>(changed_) : original_;
   }
-  // Null unless the labels are still those.
+  // Returns the line's original stream, or null if a stage has changed the labels.
   const Series* base() const { return is_changed_ ? nullptr : base_; }
   const Label* find(std::string_view name) const;
   // Empty if there is no such label.
@@ -74,13 +74,13 @@ struct Line {
   std::span<const Label> parsed;
   Extracted extracted;
 
-  // A copy of everything; the texts stay where they are.
+  // Copies all fields of another line, but shares its texts.
   void copy_from(const Line& other, const NameTable& names);
   // All labels become extracted values as well.
   void extract_labels();
 };
 
-// Label sets to their series, remembered: interning takes a lock and more.
+// Caches the series of label sets, since interning takes a lock and other work.
 class SeriesCache {
  public:
   explicit SeriesCache(SeriesStore& store) : store_(store) {}
@@ -88,7 +88,7 @@ class SeriesCache {
   SeriesCache(const SeriesCache&) = delete;
   SeriesCache& operator=(const SeriesCache&) = delete;
 
-  // Valid until the next trim(). Labels that are sorted by name.
+  // The labels must be sorted by name. The result is valid until the next trim().
   const Series* find(std::span<const Label> labels, uint64_t hash);
   // The labels of a series as text; valid until the next trim().
   std::span<const Label> labels_of(const Series& series);
@@ -102,7 +102,7 @@ class SeriesCache {
   static constexpr size_t remembered_max = 20'000;
   struct Entry {
     SeriesRef series;
-    // This is its part of `labels_`. It gets one when it is found again, if there is room.
+    // The entry's range in `labels_`. It is filled on the first cache hit, if there is room.
     uint32_t first_label = 0;
     uint32_t label_count = 0;
   };
@@ -113,13 +113,13 @@ class SeriesCache {
   SeriesStore& store_;
   HashedList<Entry> entries_;
   CacheLimit limit_{remembered_max};
-  // It holds a reference to the pair that was last interned for each position in a label set.
+  // References to the label that was last interned at each position of a label set.
   std::vector<LabelId> pairs_;
-  // The texts of these labels are the store's.
+  // The series store owns the texts of these labels.
   std::vector<Label> labels_;
   std::vector<Label> looked_up_;
   size_t bytes_ = 0;
-  // The streams that came in; the last one is asked for again and again.
+  // The labels of incoming streams. The last stream is kept apart, as it is looked up most often.
   std::unordered_map<const Series*, std::vector<Label>> streams_;
   const Series* last_ = nullptr;
   std::span<const Label> last_labels_;

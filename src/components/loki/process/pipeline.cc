@@ -110,7 +110,7 @@ Result<std::unique_ptr<Pipeline>> Pipeline::create(std::span<const StageArgument
 }
 
 void Pipeline::take_over(Pipeline& former, const std::function<void()>& flush_former) {
-  // If a stage has come or gone, it isn't known which one in its place had which lines.
+  // If joining stages were added or removed, their held lines can't be matched to the new stages.
   const auto count = [](const Pipeline& pipeline, std::string_view place) {
     return std::ranges::count(pipeline.joining_, place, &JoiningStage::place);
   };

@@ -43,8 +43,8 @@ class Pipeline {
   // One thread at a time. Appends what comes through to the run's output.
   void process(const LogBatch& batch, Run& run);
   void flush(SteadyTime now, Run& run);
-  // Goes on with the open lines of the pipeline that this one replaces.
-  // Before that, `flush_former` has to pass on all else, which may be the rest of such a line.
+  // Takes over the unfinished lines of the pipeline that this one replaces. `flush_former` first
+  // passes on all other held lines, which may complete such a line.
   void take_over(Pipeline& former, const std::function<void()>& flush_former);
 
   std::optional<SteadyTime> deadline() const { return chain_.deadline(); }

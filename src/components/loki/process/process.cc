@@ -27,7 +27,7 @@ struct Exports {
   }
 };
 
-// The stages alone, to tell whether they have changed.
+// A copy of just the stages, to detect whether they have changed.
 struct Stages {
   std::vector<StageArguments> stages;
 
@@ -93,7 +93,7 @@ class Process final : public ComponentWith<Arguments, Exports> {
   std::shared_ptr<Event> wake_ = std::make_shared<Event>();
   std::shared_ptr<Processor> processor_;
   std::optional<Stages> stages_;
-  StopSource updated_;  // Asked to stop by the next update.
+  StopSource updated_;  // The next update requests a stop on this source.
 };
 
 Process::Process(Options options)
@@ -147,7 +147,7 @@ Task<> Process::run(StopToken stop) {
 std::optional<Described> Process::debug_info() const {
   DebugInfo info;
   for (StageCounts& counts : processor_->counts()) {
-    if (counts.in == 0) continue;  // Nothing to tell yet.
+    if (counts.in == 0) continue;  // The stage hasn't seen a line yet.
     info.stages.push_back({.stage = std::move(counts.name),
                            .lines_in = counts.in,
                            .lines_out = counts.out,

@@ -1,4 +1,4 @@
-// Batches go through the pipeline under a lock, since stages have state, and on without it.
+// Batches pass the stages under a lock, since stages have state, and are forwarded without it.
 #include "components/loki/process/processor.h"
 
 #include <algorithm>
@@ -25,8 +25,8 @@ constexpr Duration refusal_echo = std::chrono::seconds(2);
 // does come again, it repeats that batch.
 constexpr Duration retry_wait_max = std::chrono::minutes(5);
 
-// While a component passes lines on, the next one learns from this which lines of their file they
-// consist of. Otherwise it would hold the whole batch for one line, and a stop would repeat it.
+// Tells the next component which lines of the source file each forwarded line consists of.
+// Otherwise that would hold back the whole batch for one line, and a stop would repeat it.
 class PassingRun {
  public:
   PassingRun(Run& run, const LogBatch& out)
@@ -58,7 +58,7 @@ class PassingRun {
   const PassingRun* const outer_;
 };
 
-// Tells whether the present batch is of a divided backlog, and counts when its other part passes.
+// Tells whether the batch is a copy from a split backlog, whose lines the other copy counts.
 bool is_backlog_copy(const outgoing::LineRoute::Writers& writers) {
   using outgoing::Withholding;
   if (writers.empty()) return Withholding::is_copy_for(outgoing::no_writer);
@@ -158,7 +158,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, Bat
   std::shared_ptr<Installed> installed;
   Holds holds = Holds::nothing;
   const bool is_copy = outgoing::Withholding::is_active() && is_backlog_copy(route().writers());
-  // Lines that some writers must not get join no others, and are not held beyond this call.
+  // Lines that some writers must not get aren't joined with others or held beyond this call.
   const bool stays_apart =
       outgoing::Withholding::is_active() &&
       (is_copy || std::ranges::any_of(route().destinations(), outgoing::Withholding::excludes));
@@ -224,13 +224,13 @@ Result<> Processor::send(Run& run, const LogBatch& batch, Holds holds) {
   auto result = pass_before(batch.delivery, out);
   if (result) return result;
   if (batch.delivery == nullptr) {
-    // Their sources won't send them again. Lines that were held back earlier fail with them.
+    // The source won't resend a batch without a delivery, so lines held back earlier fail with it.
     if (out.delivery != nullptr) out.delivery->fail(Refusal::of(result.error()));
     return result;
   }
-  // A refused client may give up, or come back as a stranger, while its lines are mixed with held
-  // ones. So the batch is taken, and the next one is refused before the stages see it.
-  // A batch from the source's disk always comes again, and mustn't hold up datagrams meanwhile.
+  // A refused client may give up, or retry unrecognisably, while its lines are mixed with held
+  // ones. So the batch is taken, and the next one is refused before the stages see it. A batch from
+  // the source's disk always comes again, and mustn't hold up datagrams meanwhile.
   const bool is_taken = holds == Holds::lines && is_storing(batch.delivery) &&
                         !batch.delivery->is_stored() && result.error().kind() == ErrorKind::full;
   remember(keep(out, is_taken ? nullptr : batch.delivery, result.error()));
@@ -264,7 +264,7 @@ Result<> Processor::send_again(Refused& refused, const DeliveryPointer& waiting)
   DeliveryPointer delivery = refused.joined;
   if (!delivery && !refused.of_batch.expired()) delivery = waiting;
   if (delivery && outgoing::has_replacement({refused.owner}, {route().key()})) {
-    delivery->fail();  // Their source still has them, and knows whose they are.
+    delivery->fail();  // The source still has the lines, and knows their tenant.
     return {};
   }
   const Delivery::Fork fork(delivery.get(), refused.way);
@@ -333,9 +333,9 @@ Result<> Processor::send_refused_flushes(const DeliveryPointer& waiting) {
   return {};
 }
 
-// Before a new tenant or a stop, a source would have to repeat a whole stored batch for one line
-// that is left here, so these lines may exceed the size of a queue. Later ones may do so too,
-// unless they would overtake some; the result says that.
+// Before a tenant change or a stop, refused lines may exceed a queue's size limit, or the source
+// would repeat a whole stored batch for one line. The result says whether later lines may do so
+// too, which they may not if they would overtake earlier ones.
 Admit Processor::force_refused_flushes() {
   const MutexLock lock(refused_mutex_);
   for (; !refused_flushes_.empty(); refused_flushes_.erase(refused_flushes_.begin())) {
@@ -469,7 +469,7 @@ void Processor::show(std::string_view direction, std::span<const LogEntry> entri
         "[{}]: timestamp: {}, entry: {}, labels: {}, structured_metadata: {}}}", direction,
         format_rfc3339(time), entry.line, store_.describe(*entry.labels), metadata));
   }
-  // Only what goes out counts.
+  // Only outgoing lines are counted.
   live_.show(direction == "OUT" ? entries.size() : 0, std::move(records));
 }
 

@@ -54,14 +54,14 @@ class Processor final : public LinesRelay {
   // Lines that were refused, until they are asked for again.
   struct Refused {
     LogBatchBuilder lines;
-    // It isn't kept alive, because a source may give the batch up, or send it elsewhere.
+    // The batch's delivery is a weak reference, since a source may give the batch up or reroute it.
     std::weak_ptr<Delivery> of_batch;
-    DeliveryPointer joined;  // It is set if the lines include some that stages had held back.
+    DeliveryPointer joined;  // Set if the lines include some that stages had held back.
     Refusal refusal;
     SteadyTime kept_until;
     int64_t read_at_ns = 0;
     size_t bytes = 0;
-    uint64_t way = 0;   // Fan-outs know by it which of their receivers have the lines.
+    uint64_t way = 0;   // Fan-outs use this id to know which receivers have the lines.
     std::string owner;  // The key of the route on which they were refused.
   };
 
@@ -94,14 +94,14 @@ class Processor final : public LinesRelay {
 
   SeriesStore& store_;
   Clock& clock_;
-  MemoryBudget* const memory_;  // It may be null.
+  MemoryBudget* const memory_;  // The budget may be null.
   const Logger logger_;
   const LiveLogs live_;
   DeferredWork deferred_;
   FlushOrder flush_order_;
   std::function<void()> wake_;
 
-  mutable Mutex mutex_;  // It is held while the pipeline works.
+  mutable Mutex mutex_;  // This mutex is held while the pipeline runs.
   std::shared_ptr<Installed> installed_ GUARDED_BY(mutex_);
   std::optional<SteadyTime> announced_flush_ GUARDED_BY(mutex_);
 
@@ -109,7 +109,7 @@ class Processor final : public LinesRelay {
   // The key is the origin of the incoming delivery, and its way.
   std::map<std::pair<const Delivery*, uint64_t>, std::unique_ptr<Refused>> refused_
       GUARDED_BY(refused_mutex_);
-  size_t refused_many_ GUARDED_BY(refused_mutex_) = 0;  // When to look for abandoned ones.
+  size_t refused_many_ GUARDED_BY(refused_mutex_) = 0;  // The size that triggers a cleanup.
   std::vector<std::unique_ptr<Refused>> refused_flushes_ GUARDED_BY(refused_mutex_);
   SteadyTime flushes_from_ GUARDED_BY(refused_mutex_);
 };

@@ -29,7 +29,7 @@ void Run::free_scratch() {
       *labels = finished_texts_.keep<Label>(copy_of(*labels, keep));
   }
   long_texts_.clear();
-  budget.charge_reading(scratch.bytes());  // It has taken time to fill.
+  budget.charge_reading(scratch.bytes());  // Filling the scratch memory has taken time.
   scratch.reset();
 }
 
@@ -88,7 +88,7 @@ void HeldLine::copy_to(Line& line, const NameTable& names, Run& run) const {
 }
 
 void HeldLine::restore(Line& line, const NameTable& names, Run& run) {
-  // Otherwise the next stage drops the line without a look at it.
+  // Beyond the budget, no copy is needed, since the next stage drops the line unread.
   if (!run.budget.is_exceeded()) copy_to(line, names, run);
   if (delivery_ != nullptr) run.released.push_back(std::move(delivery_));
 }

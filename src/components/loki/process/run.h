@@ -104,19 +104,19 @@ class Run {
   // Each line of `out` has an origin, so that the next component can hold back a single one.
   struct OutOrigin {
     std::string_view line;
-    size_t parts_end = 0;  // Its parts end here in `out_parts`.
+    size_t parts_end = 0;  // The end of the line's parts in `out_parts`.
   };
   std::vector<OutOrigin> out_origins;
   std::vector<DeliveryPointer> out_parts;
   const Run* earlier = nullptr;  // The batch consists of lines that this run has put out.
-  // The lines of origins lie in the batch with this delivery, as the first component has got it.
+  // Line origins refer to the batch with this delivery, as the first component received it.
   const DeliveryPointer* source_delivery = &delivery;
   DeliveryPointer delivery;               // The delivery of the batch.
   std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
-  Suspects suspects;                      // They have brought the line that is in the stages.
-  Suspects all_suspects;                  // They have brought the lines of `out`.
-  LineOrigin origin;                      // It belongs to the line that is in the stages.
-  uint64_t series_uid = 0;                // That line has come with these labels.
+  Suspects suspects;                      // The work that brought the current line.
+  Suspects all_suspects;                  // The work that brought the lines of `out`.
+  LineOrigin origin;                      // The origin of the current line.
+  uint64_t series_uid = 0;                // The id of the current line's original labels.
   // In a flush, an earlier stage has kept lines for later, of which the oldest came at this time.
   std::optional<SteadyTime> delayed_since;
   bool is_held_up = false;  // In a flush, the receivers have just refused a batch.
@@ -130,7 +130,7 @@ class Run {
   LineOrigin earlier_origin(const LogEntry& entry, size_t& cursor) const;
 
   Scratch finished_texts_;
-  size_t lines_finished_ = 0;  // So many lines of `out` have their texts there.
+  size_t lines_finished_ = 0;  // This many lines of `out` use `finished_texts_`.
   // Lines that are held share the copy of a long text. The key is where the text is in this batch.
   std::map<std::pair<const char*, size_t>, std::shared_ptr<const std::string>> long_texts_;
   Clock& clock_;
@@ -145,7 +145,7 @@ class HeldLine {
   HeldLine(const Line& line, const DeliveryPointer& delivery, Run& run);
 
   size_t bytes() const { return text_.size() + memory_.bytes(); }
-  // Copies it into `line`, its texts into the memory of the run, and hands over its delivery.
+  // Copies the held line into `line` and the run's memory, and hands its delivery to the run.
   void restore(Line& line, const NameTable& names, Run& run);
 
   Suspects suspects;

@@ -33,12 +33,12 @@ struct StageContext {
   // A trial limits its templates, and puts a check behind each stage, also within `match`.
   go_template::Allowance* allowance = nullptr;
   std::function<std::unique_ptr<Stage>()> make_check = nullptr;
-  std::string selectors = {};  // Those of the `match` stages around the one that is made.
-  std::vector<class JoiningStage*> joining = {};  // They enter themselves.
+  std::string selectors = {};                     // The selectors of the enclosing `match` stages.
+  std::vector<class JoiningStage*> joining = {};  // Joining stages register here.
   size_t stages_made = 0;
 };
 
-// Says it where an expression subtracts what is meant as one name.
+// Warns if an expression subtracts where a name with a hyphen was probably meant.
 void warn_of_hyphen(std::string_view expression, const Logger& logger);
 
 // Lines in and out of a stage, for debug info.
@@ -48,7 +48,7 @@ struct StageCounts {
   uint64_t out = 0;
   uint64_t dropped = 0;
   uint64_t unmatched = 0;  // Lines that the stage couldn't use.
-  std::string example;     // The input of the last of them.
+  std::string example;     // The last input that the stage couldn't use.
   std::string reason;      // The reason for dropping lines; empty if none was dropped.
 };
 
@@ -65,7 +65,7 @@ class Stage {
     if (!run.budget.is_exceeded()) return process(line, run);
     note_too_costly(run);
   }
-  // The same, but the line is dropped if this stage and the next ones take too much memory for it.
+  // Works like accept(), but drops the line if this stage and the next ones take too much memory.
   void accept_under_ceiling(Line& line, Run& run) {
     try {
       const MemoryCeiling ceiling(run.budget.ceiling_bytes());
@@ -93,7 +93,7 @@ class Stage {
   virtual std::optional<Duration> wait_min() const { return std::nullopt; }
   // Tells whether so many lines are held back that no more can be accepted.
   virtual bool is_full() const { return false; }
-  // The stages inside.
+  // Appends the counts of the nested stages.
   virtual void append_inner_counts(std::string_view /*path*/,
                                    std::vector<StageCounts>& /*out*/) const {}
   void append_counts(std::string_view path, size_t index, std::vector<StageCounts>& out) const;
@@ -106,7 +106,7 @@ class Stage {
     // No exception may leave a stage in the middle of giving up a line that it has held.
     holds_lines_ ? next_->accept_under_ceiling(line, run) : next_->accept(line, run);
   }
-  // The line ends here; the counter is the one of the reason.
+  // Drops the line; `counter` must be the counter for this reason.
   void drop(Counter& counter, std::string_view reason) {
     counter.add();
     note_drop(reason);
@@ -158,7 +158,7 @@ Counter& dropped_lines(MetricRegistry& metrics, std::string_view reason);
 // The input of a stage: the line, or an extracted value.
 class Source {
  public:
-  // The line.
+  // By default, the input is the line.
   Source() = default;
   Source(const std::optional<std::string>& name, StageContext& context) {
     if (name) id_ = context.names.add(*name);

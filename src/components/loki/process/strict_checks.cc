@@ -9,7 +9,7 @@
 namespace alloy::loki::process {
 namespace {
 
-// Adds what is wrong with the text of the field. That it is missing is for others to say.
+// Adds the field's parse error, if any. An empty field is left to other checks.
 template <class Parse>
 void check_text(std::string_view field, const std::string& text, Parse parse,
                 std::vector<FieldError>& found) {

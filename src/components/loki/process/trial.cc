@@ -18,8 +18,8 @@ constexpr size_t line_growth_max = 4;
 constexpr size_t json_bytes_max = 128 << 20;
 constexpr size_t template_steps_per_line = 20'000;
 constexpr Duration time_max = 2s;
-// The clock is only asked between stages. Within one, each of its names may meet each field of the
-// line, and each filter of a selector each byte.
+// The time limit is only checked between stages, so sizes are limited too: a stage may compare each
+// of its names with each field, and each filter of a selector with each byte.
 constexpr size_t list_size_max = 1000;
 constexpr size_t fields_max = 4000;
 constexpr size_t selector_bytes_max = 2 << 10;
@@ -151,7 +151,7 @@ bool reads_files(std::span<const StageArguments> stages) {
   });
 }
 
-// "0.json" without the number.
+// Returns the stage's name without its number: "json" for "0.json".
 std::string name_of_stage(const StageChain& chain) {
   std::vector<StageCounts> counts;
   chain.append_counts("", counts);
@@ -232,7 +232,7 @@ class Trial {
   NameTable names_;
   TrialRecord record_;
   go_template::Allowance allowance_;
-  std::vector<std::unique_ptr<StageChain>> chains_;  // One a stage.
+  std::vector<std::unique_ptr<StageChain>> chains_;  // One chain per stage.
   std::vector<std::unique_ptr<TrialProbe>> probes_;
   TrialEnd end_;
   Stage* first_ = nullptr;

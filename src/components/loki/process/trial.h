@@ -20,7 +20,7 @@ struct TrialArguments {
   }
 };
 
-// A line behind one of the stages.
+// The state of a line after one of the stages.
 struct TrialStep {
   size_t stage = 0;
   std::string line;
@@ -32,7 +32,7 @@ struct TrialStep {
 };
 
 struct TrialResult {
-  std::vector<std::string> stages;  // Their names.
+  std::vector<std::string> stages;  // The names of the stages.
   // For each line, the results of the stages it has passed.
   std::vector<std::vector<TrialStep>> lines;
   // Lines that stages have released at the end, such as the last block.

@@ -15,7 +15,7 @@ namespace alloy::loki::relabel {
 
 class Receiver final : public LinesRelay {
  public:
-  // The metrics and their counters belong to the component; close() comes before they go.
+  // The component owns the metrics, and must call close() before it destroys them.
   Receiver(SeriesStore& store, const Options& component);
 
   void configure(RelabelRulesPointer rules, std::vector<LogsReceiverPointer> forward_to,

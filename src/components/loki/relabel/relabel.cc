@@ -30,7 +30,7 @@ struct Exports {
   }
 };
 
-// An entry goes at the second sweep that finds it unused.
+// A cache entry is removed at the second sweep that finds it unused.
 constexpr Duration sweep_interval = 15min;
 
 class Relabel final : public ComponentWith<Arguments, Exports> {

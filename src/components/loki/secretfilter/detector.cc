@@ -15,8 +15,8 @@ namespace {
 
 constexpr std::string_view allow_mark = "gitleaks:allow";
 
-// The line of a match within a text of several, from the line break before it on. In the last line
-// it is everything up to there, as Gitleaks has it.
+// Returns the line of a match in a multi-line text, from the line break before it. For the last
+// line, it returns the text from its start, as Gitleaks does.
 std::string_view line_of(std::string_view text, std::string_view match, size_t first) {
   const auto start = static_cast<size_t>(match.data() - text.data());
   const size_t end = start + match.size();
@@ -46,7 +46,7 @@ struct Place {
 
 }  // namespace
 
-// Over characters, though their share is one of bytes.
+// Characters are counted, but their frequencies are relative to the length in bytes.
 double entropy_of(std::string_view text) {
   std::map<char32_t, size_t> counts;
   const auto size = static_cast<double>(text.size());
@@ -90,7 +90,7 @@ Detector::Detector(RuleSet rules) : rules_(std::move(rules)) {
   if (expression)
     keywords_ = *std::move(expression);
   else
-    has_rules_without_keywords_ = true;  // Then each rule looks itself.
+    has_rules_without_keywords_ = true;  // Each rule then searches for its own keywords.
 }
 
 std::vector<Finding> Detector::find(std::string_view line,

@@ -12,7 +12,7 @@ namespace alloy::loki::secretfilter {
 
 struct Finding {
   std::string_view rule;
-  std::string_view secret;  // Points into the line.
+  std::string_view secret;  // The secret points into the line.
   // The first line of the match; entries can have several lines.
   int64_t line = 0;
   int64_t column = 0;
@@ -36,14 +36,14 @@ class Detector {
                         std::vector<Finding>& findings) const;
 
   RuleSet rules_;
-  // Finds any keyword of any rule: most lines have none, and are done with that.
+  // Matches any keyword of any rule. Most lines have none, and need no further search.
   std::optional<SearchExpression> keywords_;
   bool has_rules_without_keywords_ = false;
 };
 
-// Bits a character.
+// Returns the entropy in bits per character.
 double entropy_of(std::string_view text);
-// The first part of a secret and three dots; all of it gone at 100 %.
+// Returns the secret's first part followed by "...", or "REDACTED" at 100 %.
 std::string masked(std::string_view secret, unsigned percent);
 
 }  // namespace alloy::loki::secretfilter

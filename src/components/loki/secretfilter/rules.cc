@@ -18,7 +18,7 @@ namespace {
 // The maximum number of files that extend each other.
 constexpr int extensions_max = 2;
 
-// Names count in any spelling.
+// Member names are case-insensitive.
 const TomlValue* member(const TomlTable& table, std::string_view name) {
   if (const auto found = table.find(name); found != table.end()) return &found->second;
   for (const auto& [key, value] : table) {
@@ -105,7 +105,7 @@ Result<Allowlist> parse_allowlist(const TomlTable& table) {
   return made;
 }
 
-// `place`: how a message calls them.
+// `place` names the allowlists in error messages.
 Result<std::vector<Allowlist>> parse_allowlists(const TomlTable& table, std::string_view place) {
   std::vector<Allowlist> lists;
   const auto old = tables_of(table, "allowlist");

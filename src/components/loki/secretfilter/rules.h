@@ -18,10 +18,10 @@ struct Allowlist {
   enum class Target : unsigned char { secret, match, line };
 
   std::vector<SearchExpression> expressions;
-  std::vector<std::string> stopwords;  // In small letters.
+  std::vector<std::string> stopwords;  // The words are in lower case.
   Target target = Target::secret;
-  bool needs_all = false;             // All kinds have to apply.
-  bool is_of_files = false;           // There are paths or commits as well, which lines have not.
+  bool needs_all = false;             // All kinds of conditions must match.
+  bool is_of_files = false;           // The list also names paths or commits, which lines lack.
   std::vector<std::string> rule_ids;  // For global ones: the affected rules; empty means all.
 
   bool allows(std::string_view secret, std::string_view match, std::string_view line) const;
@@ -37,12 +37,12 @@ struct RequiredRule {
 struct Rule {
   std::string id;
   std::optional<SearchExpression> expression;
-  size_t group = 0;  // 0: the first group that matched something.
+  size_t group = 0;  // The secret's capture group; 0 means the first that matched.
   double entropy_min = 0;
-  std::vector<std::string> keywords;  // In small letters; one has to be in the line.
+  std::vector<std::string> keywords;  // The line must contain one of these lower-case words.
   std::vector<Allowlist> allowlists;
   std::vector<RequiredRule> required;
-  bool is_reported = true;  // False: it is only there for rules that require it.
+  bool is_reported = true;  // If false, the rule only serves rules that require it.
   std::string path;         // A pattern for the paths of files. Log lines have none.
 
   // Tells whether the rule can match in log lines.

@@ -15,7 +15,7 @@ class CacheLimit {
   bool is_reached(size_t size) const {
     return size >= (small_rounds_ > 0 ? small_size : size_max_);
   }
-  // The cache has been emptied when it had this size.
+  // Notes that the cache was emptied at this size.
   void note_emptied(size_t size) {
     const bool was_in_vain = hits_ < size / 8;
     small_rounds_ = !was_in_vain ? 0 : small_rounds_ > 0 ? small_rounds_ - 1 : small_rounds_max;

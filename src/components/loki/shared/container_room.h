@@ -18,7 +18,7 @@ class ContainerRoom {
  public:
   struct Reports {
     std::function<void()> count_gap;
-    std::function<void(std::string problem)> set_problem;  // An empty text ends the problem.
+    std::function<void(std::string problem)> set_problem;  // An empty text clears the problem.
   };
   ContainerRoom(const Options& options, Reports reports)
       : clock_(options.clock), logger_(options.logger), reports_(std::move(reports)) {
@@ -37,7 +37,7 @@ class ContainerRoom {
   bool is_short() const { return reported_ > 0; }
 
  private:
-  // An idle reader takes a fifth of this, but one with a backlog or its own TLS session takes all.
+  // The memory per reader. An idle one takes a fifth; a backlog or own TLS session takes all.
   static constexpr size_t reader_bytes = 256 << 10;
   // A node has up to 110 pods by default. Their logs are worth more than the memory of their
   // readers, and under a small limit the program's own code could keep them out for good.

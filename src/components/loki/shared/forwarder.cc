@@ -23,18 +23,18 @@ constexpr Duration answer_time = 50ms;
 // An attempt to pass on a batch.
 struct Forwarder::Attempt {
   std::weak_ptr<Delivery> delivery;
-  std::shared_ptr<const CrashNote> note;  // Only a batch from a file has one.
+  std::shared_ptr<const CrashNote> note;  // Only set for a batch from a file.
   std::string owner;                      // The batch was offered on this route.
   Event settled;
   Mutex mutex;
   std::optional<Delivery::Settlement> settlement GUARDED_BY(mutex);
-  std::optional<uint64_t> number GUARDED_BY(mutex);  // That of its file.
+  std::optional<uint64_t> number GUARDED_BY(mutex);  // The number of the batch's file.
 
   std::optional<Delivery::Settlement> get_settlement() {
     const MutexLock lock(mutex);
     return settlement;
   }
-  // Lets the end of the delivery decide about this file. Returns false if it has ended already.
+  // Sets the file whose fate the delivery's outcome decides. Returns false if it has already ended.
   bool set_number(std::optional<uint64_t> next) {
     const MutexLock lock(mutex);
     if (!settlement) number = next;
@@ -208,8 +208,8 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
       delivery.reset();
       const Duration left =
           has_client ? std::max<Duration>(deadline - clock.steady(), 0s) : Duration::max();
-      // Mostly it is settled by now. An exporter that sends it directly answers or stores it soon;
-      // whoever still has it then waits for more lines.
+      // The delivery has usually ended by now. An exporter that sends directly answers or stores
+      // the batch soon; a receiver that still holds it after that is waiting for more lines.
       if (!attempt->get_settlement() && attempt->is_awaited())
         (void)co_await attempt->settled.wait(stop, std::min(left, answer_time));
       const auto hold = [&] { return self->hold(*attempt, entries); };
@@ -349,7 +349,7 @@ Task<> Forwarder::run(std::shared_ptr<Forwarder> self, StopToken stop) {
     self->begun_.request_stop();
     // Nothing tells a source when a writer behind it gets its tenant back.
     if (self->absent_owners_.empty() && co_await self->has_lost_.wait(stop) == Wake::stopped) break;
-    // The receiver that has just lost them may lose them again.
+    // Pause first, since the receiver that has just lost the lines may lose them again.
     if (co_await self->clock_.sleep(offer_pause_max, stop) == Wake::stopped) break;
     numbers.clear();
     if (self->has_lines_set_aside(self->route_.key())) {

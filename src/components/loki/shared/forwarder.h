@@ -19,7 +19,7 @@ namespace alloy::loki {
 struct BatchOrigin {
   // The target that the lines were read from. A source without targets needs none.
   const outgoing::ReaderRoute* reader = nullptr;
-  // A sender has brought the lines, so they don't wait for a reload. A timeout implies this.
+  // A client has pushed the lines, so they don't wait for a reload. A timeout implies this.
   bool is_pushed = false;
   // A refused batch leaves its delivery here, for a client that sends the same lines again.
   std::shared_ptr<void>* kept = nullptr;
@@ -27,27 +27,27 @@ struct BatchOrigin {
 
 class Forwarder final {
  public:
-  // For a component, in its data directory; one for each.
+  // Creates a component's only forwarder, which uses the component's data directory.
   static std::shared_ptr<Forwarder> create(const Options& options);
-  // `held_bytes_max` is how much may wait on disk; beyond, callers of deliver() do.
+  // At most `held_bytes_max` may wait on disk; beyond that, deliver() waits.
   Forwarder(Clock& clock, Executor& executor, Logger logger, MetricRegistry& metrics,
             SeriesStore& store, std::string folder, uint64_t held_bytes_max,
             const Services& services);
 
   outgoing::SourceRoute& route() { return route_; }
 
-  // Hands on what an earlier process left, and what receivers lose after they have taken it. Runs
-  // as long as the component, which delivers nothing before.
+  // Resends batches that an earlier process left, or that receivers lost after taking them. It must
+  // run as long as the component, which delivers nothing before it has started.
   static Task<> run(std::shared_ptr<Forwarder> self, StopToken stop);
 
-  // Hands the batch on, again as long as receivers refuse it or lose it, for at most `timeout` or
-  // until asked to stop; the last error then. `memory` keeps alive what the entries point to.
-  // If another tenant takes the place of one meanwhile, a client is refused; without a timeout,
-  // the batch is kept for the former tenant.
+  // Passes the batch on, and retries while receivers refuse or lose it. Returns the last error
+  // after `timeout` or a stop. `memory` keeps alive what the entries point to. If the tenant
+  // changes meanwhile, a client is refused; without a timeout, the batch is kept for the former
+  // tenant.
   static Task<Result<>> deliver(std::shared_ptr<Forwarder> self, std::span<const LogEntry> entries,
                                 std::shared_ptr<const void> memory, Duration timeout,
                                 StopToken stop, BatchOrigin origin = {});
-  // The same for a source that can't get the batch again. A stop stores it for the next start.
+  // Like deliver(), for a source that can't reread the batch. A stop stores it for the next start.
   static Task<Result<>> deliver_or_keep(std::shared_ptr<Forwarder> self,
                                         std::span<const LogEntry> entries, Duration timeout,
                                         StopToken stop);
@@ -77,7 +77,7 @@ class Forwarder final {
   const Logger logger_;
   MetricRegistry& metrics_;
   SeriesStore& store_;
-  outgoing::StoredData* const stored_;  // If it is null, no batch is watched; see CrashNote.
+  outgoing::StoredData* const stored_;  // If it is null, no CrashNote watches the batches.
   outgoing::SourceRoute route_;
   incoming::HeldFiles held_;
   // Only create() sets these two.
@@ -86,11 +86,11 @@ class Forwarder final {
   // Only run() uses these two.
   uint64_t harmful_bytes_ = 0;
   std::set<std::string> absent_owners_;
-  StopSource begun_;  // It is asked to stop when the batches of an earlier run are taken.
+  StopSource begun_;  // A stop request signals that an earlier run's batches are taken.
   Event has_lost_;
   Mutex mutex_;
   std::set<uint64_t> lost_ GUARDED_BY(mutex_);
-  // This is absent_owners_ as it was when run() had last passed on all that it could.
+  // A copy of absent_owners_ from when run() last passed on all that it could.
   std::set<std::string> awaited_owners_ GUARDED_BY(mutex_);
 };
 

@@ -43,7 +43,7 @@ class HashedList {
   static constexpr size_t slots_min = 16;
   struct Slot {
     uint32_t tag = 0;
-    uint32_t number = 0;  // It is the index of the element plus one, or 0 in a free slot.
+    uint32_t number = 0;  // The element's index plus one, or 0 in a free slot.
   };
 
   // All bits count, so plain numbers can serve as hashes.
@@ -63,7 +63,7 @@ class HashedList {
   }
 
   std::vector<Element> elements_;
-  std::vector<Slot> slots_ = std::vector<Slot>(slots_min);  // Their number is a power of two.
+  std::vector<Slot> slots_ = std::vector<Slot>(slots_min);  // The size is a power of two.
 };
 
 }  // namespace alloy::loki

@@ -8,8 +8,8 @@
 namespace alloy::loki {
 namespace {
 
-// A batch is a checksum and fields. Those of an entry end with its line; what it doesn't say, its
-// labels, is as before.
+// A batch consists of a checksum and fields. An entry's fields end with its line. An entry without
+// labels has those of the previous entry.
 enum Field : uint32_t { labels_field = 1, metadata_field, parsed_field, time_field, line_field };
 
 std::string write_labels(std::span<const Label> labels) {

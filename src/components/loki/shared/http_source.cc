@@ -103,7 +103,7 @@ Task<net::ServerResponse> HttpSource::handle(std::shared_ptr<HttpSource> self,
   co_return response;
 }
 
-// The labels include the tenant. A request with times of its arrival only never has a known key.
+// The key covers the labels, and so the tenant. It is always new if the client sent no times.
 uint64_t HttpSource::key_of(const HttpSourceResult& request) const {
   otlp::Digest digest;
   const Series* labels = nullptr;

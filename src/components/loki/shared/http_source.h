@@ -32,8 +32,8 @@ using HttpSourceSettingsPointer = std::shared_ptr<const HttpSourceSettings>;
 
 // The result of a route for a request.
 struct HttpSourceResult {
-  std::shared_ptr<LogBatchBuilder> entries;  // May be null.
-  std::shared_ptr<const void> memory;        // The memory that they point to, besides the builder.
+  std::shared_ptr<LogBatchBuilder> entries;  // The entries may be null.
+  std::shared_ptr<const void> memory;        // Other memory that the entries point to.
   int status = 204;
   std::string error;  // The error, which can concern only a part of the request.
   std::string body;   // The body of the response if there was no error.
@@ -68,7 +68,7 @@ class HttpSource {
   void configure(HttpSourceSettings settings, std::vector<LogsReceiverPointer> forward_to);
   // Runs as long as the component does; see Forwarder.
   Task<> run(StopToken stop) { return Forwarder::run(forwarder_, std::move(stop)); }
-  // Refuses from now on.
+  // Refuses all further requests.
   void close();
 
   static Task<net::ServerResponse> handle(std::shared_ptr<HttpSource> self,
@@ -102,7 +102,7 @@ SeriesRef finish_labels(SeriesStore& store, LabelBuilder& labels, const RelabelR
 // The body as the client wrote it: plain, or compressed with gzip, deflate or (for protobuf)
 // snappy.
 Task<Result<std::string>> read_body(std::shared_ptr<net::ServerRequest> request, size_t size_max);
-// The same for JSON or lines, whose values get their memory too.
+// Works like read_body(), but also reserves memory for the values parsed from JSON or lines.
 Task<Result<std::string>> read_text(std::shared_ptr<net::ServerRequest> request, size_t size_max);
 
 }  // namespace alloy::loki

@@ -13,7 +13,7 @@
 
 namespace alloy::loki {
 
-// It has to be owned by a shared_ptr.
+// A relay has to be owned by a shared_ptr.
 class LinesRelay : public LogsRelay,
                    public outgoing::LeadsLinesToDestinations,
                    public outgoing::LineRules,
@@ -40,7 +40,7 @@ class LinesRelay : public LogsRelay,
   // place of one. Returns whether there were any. It is called on any thread.
   virtual bool send_held() = 0;
 
-  outgoing::StoredData* const stored_;  // May be null.
+  outgoing::StoredData* const stored_;  // This service may be null.
   outgoing::LineRoute route_;
   std::shared_ptr<void> holding_;  // See StoredData::hold_lines().
 };

@@ -26,7 +26,7 @@ class LiveLogs {
         {.type = LiveDataType::loki_log, .count = count, .records = std::move(records)});
   }
 
-  // More than a stream passes on between two flushes would be for nothing.
+  // A live debugging stream passes on no more records than this between two flushes.
   static constexpr size_t records_max = 1000;
 
  private:

@@ -1,4 +1,4 @@
-// Names of others as label names: "logGroup-Name" is "log_group_name".
+// Converts names from other systems to label names: "logGroup-Name" becomes "log_group_name".
 #pragma once
 
 #include <string>
@@ -6,8 +6,8 @@
 
 namespace alloy::loki {
 
-// An underscore in place of blanks and punctuation and in front of capital letters, which become
-// small; "%" is "_percent".
+// Replaces blanks and punctuation by underscores, and puts one before each capital letter, which
+// becomes lower case. "%" becomes "_percent".
 std::string snake_case(std::string_view name);
 
 }  // namespace alloy::loki

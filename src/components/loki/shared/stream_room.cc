@@ -12,9 +12,9 @@ constexpr uint64_t limit_per_byte = 32;
 constexpr uint64_t limit_per_turn = 16 << 20;
 constexpr uint64_t turns_min = 2;
 constexpr size_t unread_bytes_min = size_t{8} << 10;
-// Nearly every read ends within a line, so only longer rests count.
+// Nearly every read ends within a line, so only longer unfinished lines are counted.
 constexpr size_t counted_open_bytes_min = 16 << 10;
-// A line that is in the log already ends much sooner. Other lines may stay open for a minute.
+// A line that is complete in the log arrives much sooner. Others may stay unfinished for a minute.
 constexpr Duration stuck_after = 2s;
 constexpr Duration look_interval = 100ms;
 
@@ -56,12 +56,12 @@ Task<> StreamRoom::Seat::admit(size_t bytes, StopToken stop) {
       const MutexLock lock(room_.mutex_);
       std::list<Seat*>& waiting = room_.waiting_;
       if (!is_queued) waiting.push_back(this);
-      // Those before it may wait for the line that has the turn.
+      // A seat with a turn skips the queue, since those ahead may be waiting for its line to end.
       if (has_turn_ || stop.stop_requested() || (waiting.front() == this && may_read())) {
         waiting.erase(std::ranges::find(waiting, this));
         if (!waiting.empty()) waiting.front()->is_first_.notify();
         room_.delivering_turns_ += has_turn_ && in_hand_bytes_ == 0;
-        // More may have arrived meanwhile.
+        // More bytes may have arrived during the wait.
         if (is_queued) bytes = std::max(bytes, room_.unread_bytes_per_seat());
         room_.in_hand_bytes_ += bytes;
         in_hand_bytes_ += bytes;

@@ -23,7 +23,7 @@ class StreamRoom {
 
   StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_bytes_max = 1 << 20);
 
-  // The place of one answer.
+  // The share of the room that one log response uses.
   class Seat {
    public:
     Seat(StreamRoom& room, net::AnswerStream& stream);
@@ -33,8 +33,8 @@ class StreamRoom {
 
     // Waits until there is room for the bytes that have arrived.
     Task<> admit(size_t bytes, StopToken stop);
-    // Call it when they have been passed on, except for the `open_bytes` of unfinished lines.
-    // Returns false if the reader has to pass those on as a piece.
+    // Call this after the bytes were passed on, except for the `open_bytes` of unfinished lines.
+    // Returns false if the reader has to pass those on as a partial line.
     [[nodiscard]] bool keep(size_t open_bytes);
     // Returns a later time if the seat has just waited, since the rest of a line couldn't come.
     SteadyTime postpone(SteadyTime due) const { return std::max(due, patient_until_); }
@@ -49,7 +49,7 @@ class StreamRoom {
     size_t in_hand_bytes_ = 0;
     size_t open_bytes_ = 0;
     bool has_turn_ = false;
-    bool has_passed_turns_ = false;  // It has read although it needed a turn.
+    bool has_passed_turns_ = false;  // The seat has read without the turn that it needed.
     SteadyTime admitted_at_;
     SteadyTime patient_until_ = SteadyTime::min();
   };
@@ -57,7 +57,8 @@ class StreamRoom {
  private:
   size_t unread_bytes_per_seat() const REQUIRES(mutex_);
 
-  const uint64_t share_bytes_;  // Unread bytes, those in hand and open lines get this much each.
+  // The limit for each of: unread bytes, bytes being delivered, unfinished lines.
+  const uint64_t share_bytes_;
   const size_t unread_bytes_max_;
   Clock& clock_;
   Mutex mutex_;

@@ -86,7 +86,7 @@ struct EndpointArguments {
 };
 
 struct WalArguments {
-  static constexpr Duration max_segment_age_default = 1h;  // In Grafana Alloy.
+  static constexpr Duration max_segment_age_default = 1h;  // Grafana Alloy's default.
 
   bool enabled = false;
   std::optional<Duration> max_segment_age;

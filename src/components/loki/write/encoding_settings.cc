@@ -9,7 +9,7 @@
 namespace alloy::loki::write {
 
 uint64_t EncodingSettings::hash() const {
-  // Lengths in front keep neighbours from running into each other.
+  // Each part has a length prefix, so that different settings never give the same text.
   std::string text = "logproto.PushRequest\n";
   const auto add = [&](std::string_view part) {
     text += fmt::format("{}:{}\n", part.size(), part);

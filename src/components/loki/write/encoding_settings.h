@@ -15,7 +15,7 @@ struct EncodingSettings {
   std::string tenant_id;         // The tenant of streams that have none.
   size_t batch_bytes = 1 << 20;  // A request takes no more bytes of lines and metadata.
   Duration batch_wait = 1s;      // A request that is not full is sent after this time.
-  size_t streams_max = 0;        // In a request; 0: no limit.
+  size_t streams_max = 0;        // Streams per request; 0 means no limit.
   size_t lanes = 0;              // Requests that are independent of each other; 0: see LaneChoice.
   // The maximum size of the compressed data in the queue; 0 means the queue's share of the disk.
   uint64_t capacity_bytes = 0;

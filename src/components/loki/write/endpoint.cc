@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view tenant_header = "X-Scope-OrgID";
 
-// Headers of ours can't be replaced, as in Grafana Alloy.
+// Configured headers can't replace the built-in ones, as in Grafana Alloy.
 net::Headers headers_of(const EndpointArguments& arguments, const Identity& identity) {
   net::Headers headers = {{"Content-Encoding", "snappy"},
                           {"Content-Type", "application/x-protobuf"},
@@ -84,7 +84,7 @@ Result<EndpointPlan> plan_endpoint(const EndpointArguments& endpoint, const Argu
   const size_t lanes = plan.settings.lanes;
   destination->concurrency = {.usual = std::max<size_t>(lanes, 1),
                               .max = lanes > 0 ? lanes : LaneChoice::lanes_max};
-  // Pauses that double could last as long as the outage before them.
+  // If retry pauses kept doubling, the last one could be as long as the outage itself.
   if (destination->attempts_max == 0 &&
       endpoint.max_backoff_period == EndpointArguments::max_backoff_period_default)
     destination->backoff_slows_at = 2s;
@@ -182,7 +182,7 @@ void EndpointObserver::on_retry(const queue::Record& record) { tenant_of(record)
 
 void EndpointObserver::on_dropped(queue::DropReason reason, const queue::Counts& counts) {
   const bool is_full = reason == queue::DropReason::full;
-  // Whose they were is not known any more.
+  // The tenant of the dropped entries is no longer known.
   metrics_->tenant("")->add_dropped(is_full ? "queue_is_full" : queue::name_of(reason),
                                     counts[entries_count], counts[bytes_count]);
   logger_.error("the queue had to drop entries that were not sent",

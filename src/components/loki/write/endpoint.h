@@ -18,12 +18,12 @@ namespace alloy::loki::write {
 // The validated settings of an endpoint.
 struct EndpointPlan {
   outgoing::EndpointIdentity identity;
-  std::string host;  // In metrics and logs.
+  std::string host;  // The name in metrics and logs.
   EncodingSettings settings;
-  std::shared_ptr<outgoing::Destination> destination;  // Without its observer.
+  std::shared_ptr<outgoing::Destination> destination;  // Its observer isn't set yet.
 };
 
-// Fails for what can't be honoured.
+// Fails if the endpoint's arguments can't be honoured.
 Result<EndpointPlan> plan_endpoint(const EndpointArguments& endpoint, const Arguments& arguments,
                                    const Identity& identity, AnyExecutor executor);
 

@@ -105,7 +105,7 @@ void TenantMetrics::observe_latency(size_t entries, double seconds_min, double s
   }
 }
 
-// The series of a tenant stay for an hour, in which they must not keep all input out.
+// A tenant's series stay for an hour, so they must not fill the memory and block all input.
 size_t EndpointMetrics::tenants_max() {
   constexpr size_t tenant_bytes = 12 << 10;
   return bytes_of_share({.parts = 8, .bytes_max = 10'000 * tenant_bytes}) / tenant_bytes;
@@ -130,7 +130,7 @@ void EndpointMetrics::forget_silent() {
   const MutexLock lock(mutex_);
   if (tenants_.size() <= tenants_kept) return;
   const SteadyTime oldest = clock_.steady() - silence_max;
-  // One that somebody is counting for goes the next time: its series must outlive that.
+  // A tenant whose metrics are in use is removed next time, as its series must outlive that use.
   std::erase_if(tenants_, [&](const auto& entry) {
     const Known& known = entry.second;
     return known.used_at < oldest && known.metrics.use_count() == 1;

@@ -50,8 +50,8 @@ class EndpointMetrics {
   EndpointMetrics(MetricRegistry& registry, Clock& clock, std::string host)
       : registry_(registry), clock_(clock), host_(std::move(host)) {}
 
-  // Its counters are there from the first call on. From any thread; to be used at once. Beyond
-  // tenants_max() the further ones are counted together.
+  // Returns a tenant's counters for immediate use, and creates them on the first call. This is
+  // thread-safe. Tenants beyond tenants_max() are counted together.
   std::shared_ptr<TenantMetrics> tenant(std::string_view name);
   // Removes the series of tenants that have been inactive for an hour.
   void forget_silent();

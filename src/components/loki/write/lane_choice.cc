@@ -3,12 +3,12 @@
 namespace alloy::loki::write {
 namespace {
 
-// So many requests wait for a moment in everyday life.
+// Up to this many requests may wait briefly in normal operation.
 constexpr uint64_t everyday_requests_max = 4;
 // A core doesn't fill requests faster than this, so lanes that could send more are of no use.
 constexpr Duration fill_time = 4ms;
 constexpr Duration assumed_answer_time = 100ms;
-// Half of the lanes go when no request has become full for this long.
+// The number of lanes is halved when no request has become full for this long.
 constexpr Duration spare_lane_time = 10s;
 
 }  // namespace

@@ -13,7 +13,7 @@
 
 namespace alloy::loki::write {
 
-// Not thread-safe, and without I/O.
+// The class isn't thread-safe, and does no I/O.
 class LaneChoice {
  public:
   static constexpr size_t lanes_max = 16;
@@ -27,7 +27,7 @@ class LaneChoice {
 
  private:
   size_t lanes_ = 1;
-  size_t full_requests_ = 0;  // Those with several streams, since the number last changed.
+  size_t full_requests_ = 0;  // Full multi-stream requests since lanes_ last changed.
   SteadyTime needed_at_;
 };
 

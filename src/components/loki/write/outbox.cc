@@ -7,7 +7,7 @@
 namespace alloy::loki::write {
 namespace {
 
-// The file is sparse and its pages come when they are used, so there may well be too much room.
+// The file is sparse and only takes memory where it is used, so its capacity can be generous.
 size_t capacity_for(size_t batch_bytes) {
   return std::clamp<size_t>(batch_bytes + batch_bytes / 2 + (64 << 10), 64 << 10, 64 << 20);
 }
@@ -82,7 +82,7 @@ size_t Outbox::write(const LogBatch& batch) {
   return entries;
 }
 
-// That of the endpoint which is furthest behind.
+// Returns the backlog of the endpoint that is furthest behind.
 LaneChoice::Backlog Outbox::backlog() const {
   LaneChoice::Backlog longest;
   for (const Member& member : members_) {
@@ -121,11 +121,11 @@ size_t Outbox::group(const LogBatch& batch) {
 }
 
 PushRequest& Outbox::request_of(const Stream& stream) {
-  if (stream.tenant->lanes.empty()) {  // Its first one: from now on it is counted.
+  if (stream.tenant->lanes.empty()) {  // The tenant's first request creates its metrics.
     for (const Member& member : members_) member.metrics->tenant(stream.tenant->name);
   }
-  // Numbers fill the lanes evenly, and the fullest lane sets the rate. A configured number of lanes
-  // goes on after a restart, when only the hash still leads to the same lane.
+  // Stream numbers fill the lanes evenly, and the fullest lane sets the rate. Configured lanes
+  // continue after a restart, when only the hash still maps a stream to the same lane.
   const uint64_t key = settings_.lanes == 0 ? stream.number : stream.hash;
   return static_cast<PushRequest&>(find(stream.tenant, key));
 }
@@ -177,7 +177,7 @@ bool Outbox::write(PushRequest& request, Stream& stream, const LogEntry& entry,
 void Outbox::drop(const LogBatch& batch, std::string_view reason) {
   for (const LogEntry& entry : batch.entries) {
     count_dropped(streams_.find(*entry.labels), reason, entry);
-    // These have streams too, and a queue may be full for days.
+    // Dropped entries create streams too, and a queue may be full for days.
     streams_.trim();
   }
 }

@@ -34,7 +34,7 @@ class Outbox final : public outgoing::Outbox {
   // for memory applies too.
   bool is_full(Admit admit = Admit::within_size) const;
 
-  // The endpoints that send what goes in here: the names of their readers, and who counts.
+  // An endpoint that sends this outbox's requests, with its reader's name and its metrics.
   struct Member {
     std::string key;
     std::shared_ptr<EndpointMetrics> metrics;

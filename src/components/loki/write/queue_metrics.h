@@ -18,8 +18,8 @@ class QueueMetrics {
   explicit QueueMetrics(MetricRegistry& registry);
 
   struct Endpoint {
-    std::string id;   // In metrics.
-    std::string key;  // The name of its reader.
+    std::string id;   // The endpoint's name in metrics.
+    std::string key;  // The name of its queue reader.
   };
   struct Subject {
     std::shared_ptr<outgoing::QueueStore> store;

@@ -22,7 +22,7 @@ uint64_t next_number() {
 std::string_view pack(std::string_view tenant, std::string_view request, std::string& space) {
   const size_t head = outgoing::envelope_size(tenant);
   const size_t size_max = head + wire::compressed_logs_bytes_max(request.size());
-  // Most of it is never written, and takes no memory unless it is filled with zeros.
+  // Most of the buffer is never written, and takes no memory unless it is filled with zeros.
   space.clear();
   space.resize_and_overwrite(size_max, [size_max](char*, size_t) { return size_max; });
   outgoing::write_envelope(tenant, space);
@@ -207,7 +207,7 @@ outgoing::Pack PushRequest::finish() {
                                                  outgoing::PackingSpace& space) mutable {
     const std::string_view text(bytes.data(), bytes.size());
     const Envelope record = open_envelope(text);
-    // The space stays with a borrowed request, so what isn't part of the payload doesn't go there.
+    // A borrowed request keeps the packing buffer, so only the payload is put there.
     const std::string merged = is_whole ? std::string() : merge(text, std::move(pieces));
     const std::string_view request = is_whole ? record.request : merged;
     const std::string_view payload = pack(record.tenant, request, space.packed);

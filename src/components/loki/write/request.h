@@ -21,7 +21,7 @@ inline constexpr size_t bytes_count = 1;  // The size of the compressed request.
 using outgoing::Envelope;
 using outgoing::open_envelope;
 
-// Makes a record of what a process that died left open.
+// Turns the open request that a dead process left behind into a queue record.
 bool finish_open_request(std::span<const char> bytes, queue::RecordInfo& info,
                          std::string& payload);
 
@@ -33,8 +33,8 @@ std::string first_entry_of(const queue::Record& record);
 
 // Entries of one stream that stand together; the same stream may have several pieces.
 struct StreamPiece {
-  uint32_t stream;  // Its number in the request.
-  uint32_t begin;   // In the bytes of the file.
+  uint32_t stream;  // The stream's number in the request.
+  uint32_t begin;   // The byte offset in the file.
 };
 
 class PushRequest final : public outgoing::OpenRequest {
@@ -65,7 +65,7 @@ class PushRequest final : public outgoing::OpenRequest {
   uint64_t number_ = 0;  // Identifies this request in Stream::in_request. Unique in the program.
   size_t used_ = 0;
   size_t line_bytes_ = 0;
-  HashedList<StreamPiece> first_pieces_;  // Each stream has one, under its hash.
+  HashedList<StreamPiece> first_pieces_;  // The first piece of each stream, by its hash.
   std::vector<StreamPiece> pieces_;
 };
 

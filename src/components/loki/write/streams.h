@@ -17,7 +17,7 @@
 
 namespace alloy::loki::write {
 
-// A label that says whose an entry is; not sent.
+// This label names an entry's tenant. It isn't sent.
 inline constexpr std::string_view tenant_label = "__tenant_id__";
 
 // One stream of one tenant. Several label sets may be the same stream: internal labels are not
@@ -26,12 +26,12 @@ struct Stream {
   const outgoing::TenantPointer& tenant;
   std::string_view refusal;  // The reason why its entries can't be sent, or empty.
   bool is_refusal_told = false;
-  std::string_view labels;  // {job="x"}
-  uint64_t hash = 0;        // The hash of both.
+  std::string_view labels;  // The labels as text: {job="x"}.
+  uint64_t hash = 0;        // The hash of the tenant and the labels.
   // The first streams since a sweep are numbered in turn. Later ones have their hash here.
   uint64_t number = 0;
-  // Scratch of the outbox: which open request it is in already, as which of its streams, and its
-  // entries in the batch at hand as a list.
+  // Working state of the outbox: the open request that has this stream, the stream's number there,
+  // and the list of its entries in the current batch.
   uint64_t in_request = 0;
   uint32_t number_in_request = 0;
   uint64_t in_batch = 0;
@@ -42,10 +42,10 @@ struct Stream {
 // Returns the size that counts for the limit of a request, as in Grafana Alloy.
 size_t size_of(const LogEntry& entry);
 
-// Label set -> stream. Not thread-safe.
+// Maps label sets to streams. The class isn't thread-safe.
 class Streams {
  public:
-  // More than any installation has; what comes from outside must not grow without end.
+  // No installation has this many tenants, but input must not grow the table without limit.
   static constexpr size_t tenants_max = 10'000;
 
   Streams(const SeriesStore& store, const EncodingSettings& settings);
@@ -85,7 +85,7 @@ class Streams {
   const SeriesStore& store_;
   std::map<std::string, std::string> external_labels_;
   std::string tenant_id_;
-  std::unique_ptr<Scratch> memory_ = std::make_unique<Scratch>();  // It holds the streams.
+  std::unique_ptr<Scratch> memory_ = std::make_unique<Scratch>();  // The memory of the streams.
   size_t labels_bytes_ = 0;
   size_t labels_bytes_max_ = bytes_of_share({.parts = 16, .bytes_max = 32 << 20});
   HashedList<KnownSeries> by_uid_;
@@ -93,7 +93,7 @@ class Streams {
   HashedList<Stream*> by_hash_;
   HashedList<Numbered> numbers_;
   std::map<std::string, KnownTenant, std::less<>> tenants_;
-  size_t sets_in_period_ = 0;  // So many label sets have come since idle tenants were forgotten.
+  size_t sets_in_period_ = 0;  // Label sets seen since idle tenants were last forgotten.
   // The tenant of refused streams.
   const outgoing::TenantPointer nobody_ = std::make_shared<outgoing::Tenant>();
   std::vector<Label> labels_;

@@ -102,7 +102,7 @@ Result<std::vector<EndpointPlan>> Write::plan(const Arguments& arguments) const 
       return fail("changing queue_config requires stability.level flag to be experimental");
     }
     TRY(auto plan, plan_endpoint(endpoint, arguments, identity ? *identity : nobody, sending_));
-    // Grafana Alloy refuses this, but an earlier release took it.
+    // Grafana Alloy refuses duplicate endpoints, but an earlier release accepted them.
     const auto first = std::ranges::find(arguments.endpoints, endpoint);
     if (&*first != &endpoint) {
       logger().warn("two endpoints are the same, so their server gets everything twice",
@@ -150,7 +150,7 @@ void Write::observe(Endpoint& endpoint) {
       std::make_shared<EndpointObserver>(endpoint.metrics, clock(), logger_of(endpoint.plan));
 }
 
-// Series only go here, because a late request could take those of its endpoint's successor with it.
+// Series are only removed here, or a late request could remove those of a newer endpoint.
 void Write::housekeep() {
   std::erase_if(metrics_by_host_, [](const auto& each) { return each.second.use_count() == 1; });
   for (const auto& endpoint : endpoint_set_.endpoints()) endpoint->metrics->forget_silent();

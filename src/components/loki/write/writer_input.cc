@@ -22,8 +22,8 @@ bool has_many_streams(const LogBatch& batch) {
 
 }  // namespace
 
-// Sources may hold all that memory in such batches too. So one passes after each second of
-// refusals.
+// Sources may also hold all memory in batches of many streams, so one batch is accepted after each
+// second of refusals.
 bool WriterInput::waits_for_memory(const LogBatch& batch) {
   constexpr SteadyTime never = SteadyTime::max();
   if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::full)) {

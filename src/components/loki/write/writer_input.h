@@ -30,7 +30,7 @@ class WriterInput final : public outgoing::WriterInput<LogBatch, Outbox>,
   Result<> take(const LogBatch& batch) override;
   bool waits_for_memory(const LogBatch& batch);
 
-  MemoryBudget* memory_;  // Null: never full.
+  MemoryBudget* memory_;  // If null, memory never counts as full.
   Clock& clock_;
   std::atomic<SteadyTime> refusing_since_ = SteadyTime::max();
   MetricRegistry& metrics_;

@@ -26,11 +26,10 @@ class ClientCalls {
  private:
   MetricRegistry& metrics_;
   Mutex mutex_;
-  std::map<MetricLabels, std::set<MetricLabels>> series_ GUARDED_BY(mutex_);  // By server.
+  std::map<MetricLabels, std::set<MetricLabels>> series_ GUARDED_BY(mutex_);  // Keyed by server.
 };
 
-// The handler of a server's method, with each of its calls being measured. The metrics must outlive
-// the calls.
+// Wraps the handler of a gRPC method to measure each call. `metrics` must outlive the calls.
 net::grpc::Method measured(MetricRegistry& metrics, net::grpc::UnaryHandler handler);
 
 }  // namespace alloy::otelcol

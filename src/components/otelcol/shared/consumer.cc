@@ -26,7 +26,7 @@ Result<> offer_whole(auto& next, const otlp::Batch& batch, otlp::Batch* spare = 
   return next.receive(batch);
 }
 
-// Tells whether a queue keeps the batch from every destination that `find` returns.
+// Tells whether a queue withholds the batch from every destination that `find` returns.
 bool is_withheld(const otlp::Batch& batch, const auto& find) {
   if (!batch.client || batch.client->withheld_from.empty()) return false;
   return std::ranges::all_of(find(), [&](const auto& each) {
@@ -42,8 +42,8 @@ Result<> offer_to(const ConsumerPointer& next, const otlp::Batch& batch) {
 }
 Result<> offer_to(Outputs* next, const otlp::Batch& batch) { return next->receive(batch); }
 
-// One of several next components. If it fails a delivery after it has taken the batch, the source
-// learns that only this one needs the batch again.
+// Wraps one of several outputs. If that output fails a batch after accepting it, the source learns
+// that only this output needs the batch again.
 class BranchConsumer final : public Consumer {
  public:
   explicit BranchConsumer(Delivery::Branch branch) : branch_(branch) {}
@@ -73,9 +73,9 @@ class BranchConsumer final : public Consumer {
   ConsumerPointer next_ GUARDED_BY(mutex_);
 };
 
-// Returns what a fan-out passes to in place of `before`. Branches outlast a reload, because a batch
-// that some of them have taken may come again for the others. A new consumer gets the branch of one
-// that is gone, as the first with the first; that one is left in `consumers`.
+// Wraps the consumers as the fan-out's branches. Branches in `before` are reused, since a batch
+// that some have taken may be retried for the others after a reload. New consumers take over the
+// branches of removed ones in order, and the removed ones are left in `consumers`.
 std::vector<ConsumerPointer> as_branches(std::vector<ConsumerPointer>& consumers,
                                          const std::vector<ConsumerPointer>& before) {
   std::erase(consumers, nullptr);
@@ -108,13 +108,13 @@ struct Handover {
   Event settled;
   std::atomic<bool> is_settled = false;
   Delivery::Settlement settlement;
-  DeliveryPointer delivery;  // Until all receivers have taken the batch.
+  DeliveryPointer delivery;  // Kept until all receivers have taken the batch.
 };
 
-// Says who offers a batch again that has failed after it was taken.
+// Says who retries a batch that was accepted but failed later.
 enum class Retrier : unsigned char { source, client };
 
-// A batch that was refused comes again with the same delivery, one that failed later with another.
+// A refused batch is retried with the same delivery. A batch that failed later gets a new one.
 std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept, Retrier retrier) {
   std::shared_ptr<Handover> last;
   if (kept != nullptr) last = std::static_pointer_cast<Handover>(std::exchange(*kept, nullptr));
@@ -177,13 +177,13 @@ Outputs::Outputs(const Options& options)
       stored_(options.services.find<outgoing::StoredData>()) {}
 
 void Outputs::set(const OutputArguments& arguments) {
-  // In the order of otlp::Signal. The former ones are let go of without the lock.
+  // The array is indexed by otlp::Signal. The old consumers are released outside the lock.
   std::array consumers = {arguments.traces, arguments.metrics, arguments.logs};
   decltype(consumers) former;
   const MutexLock lock(mutex_);
   for (size_t i = 0; i < consumers.size(); ++i) {
     former[i] = std::exchange(consumers_[i], as_branches(consumers[i], consumers_[i]));
-    // A single consumer that becomes a branch must keep its way, which a fan-out knows by pointer.
+    // A sole output that becomes one of several must keep its route, which is tracked by pointer.
     for (const ConsumerPointer& each : consumers_[i]) {
       const auto* const branch = dynamic_cast<const BranchConsumer*>(each.get());
       if (branch != nullptr && former[i].size() == 1 && branch->next() == former[i].front())
@@ -203,7 +203,7 @@ Result<> Outputs::receive(const otlp::Batch& batch, otlp::Batch* spare) {
   if (taken || next_of(batch.signal).size() != 1)
     taken = offer_whole(fanouts_[signal], batch, spare);
   if (!taken && taken.error().kind() == ErrorKind::invalid) {
-    // With several outputs, each branch has seen to that.
+    // With several outputs, each branch has already halved a batch that was too large.
     const std::vector<ConsumerPointer> next = next_of(batch.signal);
     if (next.size() == 1) return halve_if_too_large(std::move(taken), *next.front(), batch);
   }
@@ -242,7 +242,7 @@ outgoing::OutputIdentity Outputs::destinations(otlp::Signal signal) const {
     }
   }
   all = with_joined_ways(std::move(all));
-  // A batch that came again for one output of a connector would count twice in the totals of all.
+  // Retrying a batch for one output of a connector would count it twice in all outputs' totals.
   return has(signal) || !has(otlp::Signal::metrics) ? all : as_one_backend(all);
 }
 
@@ -251,7 +251,7 @@ void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch) {
                         : batch.signal == otlp::Signal::metrics ? LiveDataType::otel_metric
                                                                 : LiveDataType::otel_log,
                 .count = batch.items};
-  // The JSON of a larger batch would hardly fit into what may wait for readers.
+  // The JSON of a larger batch would hardly fit into the buffer of live debugging.
   constexpr size_t shown_bytes_max = 8 << 20;
   if (channel.is_read() && batch.encoded.size() <= shown_bytes_max) {
     wire::append_otlp_json(batch.signal, batch.encoded, data.records.emplace_back());

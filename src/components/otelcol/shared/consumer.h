@@ -38,7 +38,7 @@ struct OutputArguments {
   bool operator==(const OutputArguments&) const = default;
 };
 
-// The values start at 1 because the API hides zero values, and `none` is one that was chosen.
+// The values start at 1 because the API hides zero values, and an explicit `none` must show.
 enum class DebugLevel : unsigned char { none = 1, basic, normal, detailed };
 
 constexpr auto enum_names(DebugLevel) {
@@ -48,7 +48,7 @@ constexpr auto enum_names(DebugLevel) {
 }
 std::string enum_error(DebugLevel, std::string_view text);
 
-// Accepted everywhere; the metrics of a component have no labels of high cardinality in any case.
+// Every component accepts `debug_metrics`, but none has labels of high cardinality anyway.
 struct DebugMetricsArguments {
   bool disable_high_cardinality_metrics = true;
   DebugLevel level = DebugLevel::detailed;
@@ -83,12 +83,12 @@ class Outputs {
   bool has(otlp::Signal signal) const { return fanout(signal).has_receivers(); }
   // `spare` is the same batch if the next component may free its bytes (see Offer::Terms).
   Result<> receive(const otlp::Batch& batch, otlp::Batch* spare = nullptr);
-  // Shows a batch to the watchers that reaches the next components in another way.
+  // Shows live debugging a batch that reaches the next components without receive().
   void show(const otlp::Batch& batch) const;
-  // Returns what the next components use of the sender's identity at present.
+  // Returns the parts of the client's identity that the next components currently use.
   otlp::ClientKeys client_keys(otlp::Signal signal) const;
-  // Returns where the next components lead at present. A connector makes another signal than it
-  // gets.
+  // Returns the backends that the outputs currently lead to. A connector's output signal differs
+  // from its input signal.
   outgoing::OutputIdentity destinations(otlp::Signal signal) const;
 
  private:
@@ -104,20 +104,19 @@ class Outputs {
   std::array<std::vector<ConsumerPointer>, otlp::signal_count> consumers_ GUARDED_BY(mutex_);
 };
 
-// Shows a batch to the watchers of the component.
+// Publishes a batch to the component's live debugging channel.
 void publish(const LiveDebugging::Channel& channel, const otlp::Batch& batch);
 
-// Hands a batch on and waits until it is durable or sent. Nothing: it is; otherwise why not. Who
-// tries again passes the same `kept` each time: then it only goes to receivers that haven't taken
-// it.
+// Passes a batch on and waits until it is stored or sent. Returns the refusal, if any. Pass the
+// same `kept` to each retry, so that the batch only goes to receivers that haven't taken it.
 Task<std::optional<Refusal>> deliver(Outputs& outputs, otlp::Batch batch, StopToken stop,
                                      std::shared_ptr<void>* kept = nullptr,
                                      Admit admit = Admit::within_size);
-// The same for a client, which waits for the answer and decides about further attempts itself. Only
-// a batch that is refused at once leaves something in `kept`.
+// Like deliver(), for a client that waits for the answer and decides about retries itself. Only a
+// batch that is refused at once leaves state in `kept`.
 Task<std::optional<Refusal>> deliver_for_client(Outputs& outputs, otlp::Batch batch, StopToken stop,
                                                 std::shared_ptr<void>* kept, Admit admit);
-// The same for one consumer. `taken` is called as soon as it has taken the batch.
+// Delivers a batch to a single consumer, and calls `taken` as soon as that has accepted it.
 Task<std::optional<Refusal>> deliver(ConsumerPointer consumer, otlp::Batch batch, StopToken stop,
                                      std::shared_ptr<void>* kept, std::function<void()> taken,
                                      Admit admit = Admit::within_size);

@@ -7,7 +7,7 @@
 
 namespace alloy::otelcol {
 
-// Exporters and processors are of this kind. Any other consumer is known only by its name.
+// Exporters and processors implement this interface. Other consumers are known only by name.
 class LeadsToDestinations {
  public:
   virtual ~LeadsToDestinations() = default;

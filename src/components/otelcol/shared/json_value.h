@@ -1,4 +1,4 @@
-// JSON as values of telemetry.
+// Converts JSON to OTLP values.
 #pragma once
 
 #include "signals/otlp/any_value.h"

@@ -24,7 +24,7 @@ std::pair<std::string, std::string> OwnerFile::owner_in(std::string_view value) 
   return {named.tenant, named.account};
 }
 
-// A file that is missing or empty may be in the middle of a change, so its owner stays.
+// A missing or empty file may be in the middle of a rewrite, so that is no change of owner.
 bool OwnerFile::names_other_owner(const Result<std::string>& value) const {
   if (!value || value->empty()) return false;
   return owner_in(*value) != owner_in(named_value());

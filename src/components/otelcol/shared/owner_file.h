@@ -1,7 +1,7 @@
 // Lets authenticators take a tenant or an account from a file that changes while the program runs.
 //
-// A backlog belongs to the owner that its handler has named. So a handler only ever sends for that
-// one, and another owner gets another handler, which exporters treat as they would at a reload.
+// A backlog belongs to the owner that its auth handler has named. So each handler sends for only
+// one owner. A new owner gets a new handler, which exporters treat like a reload.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +21,8 @@ class OwnerFile {
   enum class IfEmpty : unsigned char { wait, send_without_owner, send_for_default };
   struct Place {
     std::string path;
-    std::string header = {};  // The file has its value, or without one, the name of an account.
+    // The header whose value is in the file. If empty, the file names an account.
+    std::string header = {};
     IfEmpty if_empty = IfEmpty::send_without_owner;
   };
   OwnerFile(Place place, std::shared_ptr<Event> changed);
@@ -72,7 +73,7 @@ class AuthComponent : public ComponentWith<Arguments, AuthExports> {
 
  protected:
   virtual Result<AuthHandlerPointer> make_handler(const Arguments& arguments) = 0;
-  // Only new arguments say who may come in. A changed file must not revive users that were revoked.
+  // Only new arguments set the accepted clients. A changed file must not restore revoked users.
   virtual void accept_clients(const Arguments&) {}
   // make_handler() calls this for each file that may name an owner.
   OwnerFile watch(OwnerFile::Place place) {

@@ -32,7 +32,7 @@ class TelemetryBuilder {
   Scratch& scratch() { return scratch_; }
   bool empty() const { return telemetry_.read().resources.empty(); }
 
-  // The returned object doesn't move.
+  // The returned object's address stays valid.
   ResourceItems& add_resource() { return append(telemetry_.edit().resources); }
   ScopeItems& add_scope(ResourceItems& resource) { return append(resource.scopes); }
   Item& add(ScopeItems& scope) { return append(scope.items); }
@@ -41,7 +41,7 @@ class TelemetryBuilder {
     return list.push_back(scratch_, otlp::Lazy<Message>::create(scratch_)).edit();
   }
 
-  // All of it, encoded and counted.
+  // Returns all telemetry encoded, with its number of items.
   otlp::Part build() const {
     otlp::Part part;
     telemetry_.append_to(part.encoded);
@@ -54,8 +54,8 @@ class TelemetryBuilder {
   otlp::Lazy<otlp::Telemetry<Item>> telemetry_{scratch_};
 };
 
-// Sets an attribute. Beyond so many of them a key that came twice stays twice, so that a sender
-// with a hundred thousand can't keep a processor busy; the first one counts.
+// Sets an attribute. In a very long list, duplicate keys are no longer looked for, so that a sender
+// with a hundred thousand can't keep a CPU busy. The first duplicate then counts.
 inline void put(Scratch& scratch, otlp::Attributes& attributes, std::string_view key,
                 const otlp::AnyValue& value) {
   constexpr uint32_t searched_max = 512;

@@ -29,7 +29,7 @@ class TelemetryParts {
     part_of(key).place_of(scratch_, resource, scope).items.push_back(scratch_, item);
   }
 
-  // One data point of a metric, which becomes a metric with fewer points in each part.
+  // Adds one data point. Each part gets a copy of the metric with only its own points.
   template <class Data, class Point>
   void add_point(const Key& key, const Resource& resource, const Scope& scope,
                  const otlp::Lazy<otlp::Metric>& metric, const otlp::Lazy<Data>& data,
@@ -54,7 +54,7 @@ class TelemetryParts {
     into.edit().points.push_back(scratch_, point);
   }
 
-  // In the order of the keys.
+  // Returns the encoded parts in the order of their keys.
   std::vector<std::pair<Key, std::string>> encode() const {
     std::vector<std::pair<Key, std::string>> encoded;
     for (const auto& [key, part] : parts_) {

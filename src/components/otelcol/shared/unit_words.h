@@ -7,11 +7,11 @@
 
 namespace alloy::otelcol {
 
-// "bytes" for "By"; what has no word is its own.
+// Returns the word for a unit, such as "bytes" for "By". An unknown unit is returned unchanged.
 std::string_view word_of_unit(std::string_view unit);
-// "second" for "s": what comes behind "per".
+// Returns the word that follows "per" for a time unit, such as "second" for "s".
 std::string_view word_of_time_unit(std::string_view unit);
-// The other way round, both parts.
+// Converts words such as "bytes_per_second" back to a unit such as "By/s".
 std::string unit_of_words(std::string_view words);
 
 }  // namespace alloy::otelcol

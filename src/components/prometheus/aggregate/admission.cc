@@ -18,7 +18,7 @@ size_t Aggregator::room() {
 // The last histograms that find room may exceed the limit, so that they stay whole.
 bool Aggregator::admits_input(uint64_t gathering_id) {
   constexpr size_t surplus_inputs_max = 100'000;
-  // Ended series give up their places. A larger table is searched for them less often.
+  // Ended series are removed to make room. A larger table is searched for them less often.
   const auto sweep_interval_ms = static_cast<int64_t>(table_.inputs_count() / 5000);
   if (!has_room_ && has_ended_inputs_ && table_.inputs_count() >= inputs_max_ &&
       std::abs(now_ms_ - swept_ms_) > sweep_interval_ms) {
@@ -31,8 +31,8 @@ bool Aggregator::admits_input(uint64_t gathering_id) {
          table_.inputs_count() < inputs_max_ + surplus_inputs_max;
 }
 
-// Each output is a series, so one batch or a new rule can multiply what the results take. Between
-// the parts of a histogram, the question is put off for longer.
+// Each output is a series, so one batch or a new rule can multiply the memory of the results.
+// Between the parts of a histogram, memory is checked less often.
 bool Aggregator::admits_outputs(const Rule& rule) {
   if (memory_ == nullptr || memory_->limit() == 0 || rule.outputs.size() <= 1) return true;
   const Group* const group = table_.find_group(result_.labels());

@@ -67,18 +67,18 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   bool is_clustered_ = false;
   std::string replica_label_;
   std::string saved_replica_label_;
-  std::string destinations_;  // The totals were counted for these.
+  std::string destinations_;  // The destinations that the totals were counted for.
   std::string saved_destinations_;
-  std::optional<std::string> saved_rules_;  // It is missing until this run has saved them.
+  std::optional<std::string> saved_rules_;  // Unset until this run has saved the rules' key.
   bool is_restored_ = false;
   MemoryBudget* const memory_ = options().services.find<MemoryBudget>();
   Moment moment_ = Moment::running;
   std::optional<Duration> overlap_max_;
   bool has_found_totals_ = false;
-  // A stop from then on leaves the open intervals on the disk, which has shown that it lasts.
+  // From this time on, the disk has proven durable, so a stop leaves the open intervals on it.
   SteadyTime relies_on_disk_from_ = SteadyTime::max();
   bool ends_input_ = false;
-  std::string hidden_rule_;  // The match of a rule that can never apply.
+  std::string hidden_rule_;  // The selector of a rule that can never apply.
   std::set<std::pair<std::string, bool>> logged_guesses_;
   std::set<uint64_t> saved_names_;
   SteadyTime next_passed_saving_;
@@ -129,7 +129,7 @@ Task<Result<>> Aggregate::update(Arguments arguments) {
   co_return Result<>();
 }
 
-// It can change without an update, because it depends on other blocks.
+// The sharing mode can change without an update, because it depends on other blocks.
 Sharing::Mode Aggregate::mode() const {
   if (is_clustered_) return Sharing::Mode::clustered;
   return is_singleton(options().host) || sharing_->follows_singletons() ? Sharing::Mode::singleton
@@ -180,7 +180,7 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
     logger().info("the totals come from the other nodes, or begin at zero again");
     if (sharing_ && mode() != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
-    // Otherwise, a program that always runs briefly would never send anything.
+    // The disk is trusted only after one interval, or a program with short runs would never send.
     if (!state->empty()) relies_on_disk_from_ = clock().steady() + interval;
     if (sharing_ && !state->empty()) sharing_->remember(Workers::Past::alone);
   } else {
@@ -188,8 +188,8 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
   }
 }
 
-// Another tenant must not get what was counted for the former one, as when two pipelines swap their
-// labels. Returns false while a load may still lead the results back to the former one.
+// A new tenant must not get the old tenant's totals, as when two pipelines swap their labels.
+// Returns false while a configuration load may still route the results back to the old tenant.
 bool Aggregate::follow_destinations() {
   const outgoing::OutputIdentity present = aggregator_->sample_destinations();
   std::string key = outgoing::reader_key_of(present);
@@ -261,7 +261,7 @@ Task<> Aggregate::run(StopToken stop) {
   } else if (const auto saved = co_await save(aggregator_->state()); !saved) {
     logger().warn("can't save the totals", {{"err", saved.error().message()}});
   }
-  // No other node has taken the results that are still here, and no disk brings them back.
+  // Gauge results are ended if no other node has taken them and no disk will restore them.
   if (is_removed || (moves && is_last_writer)) aggregator_->end_gauge_results(left_ms, moved_rules);
   aggregator_->shut_down();
 }
@@ -289,8 +289,8 @@ Task<> Aggregate::send(Aggregator::Closed closed, StopToken stop) {
                   : report_unhealthy(std::move(problem));
 }
 
-// Returns what is probably a mistake, as the end of a sentence. It may be meant, so the component
-// stays healthy.
+// Describes a likely configuration mistake, as the end of a sentence. It may be intended, so the
+// component stays healthy.
 std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
   constexpr size_t logged_guesses_max = 1000;
   const std::vector<GuessedType> guesses = aggregator_->guessed_types();
@@ -333,7 +333,7 @@ std::string Aggregate::find_doubts(std::span<const std::string> about_results) {
   return doubts;
 }
 
-// The components behind this one change without notice. A large configuration is read less often.
+// Downstream components change without notice, so they are polled, less often if there are many.
 void Aggregate::check_removed_labels() {
   constexpr size_t doubts_max = 10;
   const SteadyTime began = clock().steady();
@@ -361,14 +361,14 @@ void Aggregate::check_removed_labels() {
 }
 
 Task<Result<>> Aggregate::save(std::string records) {
-  // A node that has failed to join has learnt neither that it has peers nor that it is alone.
+  // A node that failed to join the cluster doesn't know whether it has peers, so it saves nothing.
   if (sharing_ && sharing_->is_stranded()) co_return Result<>();
   const bool is_shared = sharing_ && sharing_->is_replaceable();
   const std::string label = replica_label_;
   const std::string destinations = destinations_;
   co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
-    // Totals without this file look like those of an earlier release. A failure mustn't skip them.
+    // Totals without the rules file look like an earlier release's, but are saved even if it fails.
     const std::string rules = aggregator_->settled_rules();
     if (saved_rules_ != rules && write_settled_rules(folder, rules)) saved_rules_ = rules;
     TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records), moment_));
@@ -383,7 +383,7 @@ Task<Result<>> Aggregate::save(std::string records) {
       saved_names_ = std::move(names);
     }
     if (moment_ != Moment::stop && clock().steady() < next_passed_saving_) return {};
-    // Most series may pass, so a large file is written less often.
+    // The file of passed-through series can be large, and is then written less often.
     constexpr int64_t bytes_per_ms = 250;
     std::string passed = aggregator_->passed_series();
     next_passed_saving_ =

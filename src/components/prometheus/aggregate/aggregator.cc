@@ -12,8 +12,8 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// A larger first value may be the whole life of an old counter that a target only shows at times,
-// or whose sender names its own start as the start time.
+// A larger first value may be the whole count of an old counter that a target only shows at times,
+// or whose sender reports its own start as the start time.
 constexpr double new_counter_max = 1000;
 
 // A target may pass on the counters of other processes, and learn of those one by one.
@@ -169,26 +169,26 @@ void Aggregator::count_known_starts(const MetricBatch& batch) {
     if (*size <= new_counter_max) count_start(start, StartSource::facts);
 }
 
-// The series was zero at its start. A start that a backend wouldn't get isn't taken for a reset.
+// Counts a zero at the series' start time. A start that no backend would get isn't a reset.
 void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) {
   if (start.created_ms <= 0 || start.created_ms >= start.sample_timestamp_ms) return;
   const Place place = find(*start.series);
   if (place.input == 0) return;
   Reading zero{
       .time_ms = start.created_ms, .is_first = true, .is_start = source == StartSource::facts};
-  // A series that is older than its rule has sent its earlier count in another way, so it counts as
-  // very old. Without a start, it could be taken for a new one.
+  // A series that is older than its rule has sent its earlier count elsewhere, so its start is
+  // dated far back. Without any start, it could be taken for a new series.
   if (start.created_ms < rules_changed_ms_ &&
       added_rules_.contains(table_.group_of(place.input).head.rule_key))
     zero.time_ms = 1;
   count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
 }
 
-// A counter that joins others of its name and process in a scrape was zero at the scrape before.
+// A new counter beside others of its name and process was zero at the previous scrape.
 void Aggregator::count_new_counters(const MetricBatch& batch, const Scrape& scrape) {
   if (scrape.added.empty()) return;
   const int64_t previous_ms = scrape.facts.previous_scrape_ms;
-  // Many that join at once are more likely old ones that return, so the limit is for their sum.
+  // Many counters that appear at once are likely old ones that return, so their sum is limited.
   std::unordered_map<std::string_view, double> sums;
   std::unordered_set<uint64_t> known;
   std::vector<const Sample*> news;
@@ -358,8 +358,8 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
   sample.is_scraped = sample.time_ms == scrape.time_ms && scrape.step_ms != 0;
   if (sample.is_scraped)
     sample.step_ms = static_cast<uint32_t>(scrape.step_ms) & Reading::step_max_ms;
-  // If the scrape before had the series and didn't bring it here, it was sent in another way. For
-  // an input that is new to this node, the owner can tell that only by the scrape's timestamps.
+  // If the previous scrape had the series but didn't bring it here, it was routed elsewhere. For an
+  // input that is new to this node, the owner can tell that only by the scrape's timestamps.
   int64_t& scraped_ms = table_.input(place.input).scraped_ms;
   const int64_t previous_ms = scrape.facts.previous_scrape_ms;
   if (scraped_ms < previous_ms && scrape.follows_success && !scrape.has_added(series) &&
@@ -369,18 +369,18 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
     table_.restart_if_moved(place.input, sample);
   scraped_ms = std::max(scraped_ms, scrape.time_ms);
   if (scrape.facts.previous_push_ms != nullptr && table_.group_of(place.input).is_total()) {
-    // The same holds if its source has passed on a newer sample than the last one that came here.
+    // A pushed series was routed elsewhere if its source has sent a newer sample than came here.
     const int64_t pushed_ms = (*scrape.facts.previous_push_ms)(sent_series(series));
     if (scraped_ms < pushed_ms && pushed_ms < sample.time_ms)
       count_or_keep(place.input, Reading::end_of_whole(pushed_ms), nullptr);
   }
-  // A result may only turn out to be a total later, as by its first histogram.
+  // The time is noted for all pushed series, since a result may turn out to be a total later.
   if (scrape.is_pushed()) scraped_ms = std::max(scraped_ms, sample.time_ms);
   if (Group& group = table_.group_of(place.input); group.asks_type || group.disputed_s != 0) {
     group.asks_type = table_.may_get_type(group, now_ms_);
     table_.declare(group, declared_kind(series), now_ms_);
   }
-  // A budget dates its marker just before the scrape whose sample it sends in another way.
+  // prometheus.budget dates its staleness marker just before the scrape whose sample it diverts.
   const bool is_diverted = is_stale_marker(sample.value) && scrape.time_ms != never &&
                            sample.time_ms == scrape.time_ms - 1;
   sample.is_start = std::exchange(sample.time_ms, begins_ms) < begins_ms || is_diverted;
@@ -396,7 +396,7 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
   Input& known = table_.input(input);
   if (std::isnan(sample.value)) has_ended_inputs_ = true;
-  // A gauge that ends ahead needs its input until then, to find the time of its switch again.
+  // A gauge whose end is in the future keeps its input until then, to remember its switch time.
   const bool has_ended = std::isnan(sample.value) && sample.time_ms <= now_ms_ + 1;
   if (known.reading.time_ms == never) known.reading.arrived_s = has_ended ? 0 : sample.arrived_s;
   writer_.begin(group.head, *group.result, group.rule.get());

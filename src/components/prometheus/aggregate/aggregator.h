@@ -2,10 +2,10 @@
 // others. Closing intervals and sending their results is in aggregator_output.cc, and what follows
 // a change of the rules in former_places.cc, neighbours.cc and cluster/arriving_gauges.cc.
 //
-// These hold through each change, and changes_test.cc checks them:
-// - A series counts in one place at each moment. A gauge changes places at the end of an interval.
-// - Labels have one history in the backend. Whoever takes them over goes on with it or begins at
-//   zero. A raw series can do neither, so a total that has its labels also has its values.
+// These invariants hold through each change, and changes_test.cc checks them:
+// - A series counts in one place (raw or in a result) at a time. Gauges move at an interval's end.
+// - A label set has one history in the backend. A new writer continues it or begins at zero. A raw
+//   series can do neither, so a total with the labels of a raw series also takes its values.
 #pragma once
 
 #include <string>
@@ -32,12 +32,12 @@ Counter& dropped_counter(MetricRegistry& metrics, std::string reason);
 // All functions may be called from any thread.
 class Aggregator final : public outgoing::SamplesRelay {
  public:
-  // The metrics belong to the component; close() comes before they go.
+  // The metrics belong to the component, so close() must be called before they are destroyed.
   explicit Aggregator(const Options& options);
 
   void configure(std::vector<RulePointer> rules, const Arguments& arguments);
 
-  // The results of closed intervals, and the state that goes on from them.
+  // The results of closed intervals, and the state from which counting continues.
   struct Closed {
     Results results;
     std::string state;
@@ -46,23 +46,24 @@ class Aggregator final : public outgoing::SamplesRelay {
   };
   // Is called each second. Returns something at least once per interval, and seldom more often.
   std::optional<Closed> close_intervals();
-  // By default, it doesn't wait for any input.
+  // Closes intervals at a stop. By default, it doesn't wait for any input.
   Closed close_at_stop(Closings::Occasion occasion = Closings::Occasion::stop);
   Result<> send(Results& results);
-  // Ends the gauges that still pass for a new rule, but get no further scrape here: the component
-  // stops, or their target has moved. It is called each second, and at a stop.
+  // Ends gauges that are still sent raw while they wait to switch to a new rule, but get no more
+  // scrapes here, because of a stop or a moved target. It is called each second, and at a stop.
   void end_missed_switches(Closings::Occasion occasion);
   // Ends the results of gauges, whose series may go on raw or in other results. The time must be
   // before the first point of a successor, which a backend would otherwise refuse.
   void end_gauge_results(int64_t time_ms, const std::set<uint64_t>& spared_rules);
-  // Ends the sums of gauges whose targets go on at members that haven't taken these results.
+  // Ends the sums of gauges whose targets move to cluster members that haven't taken the sums over.
   void end_shared_gauges(int64_t time_ms);
-  // Follows configure() and restore(). Results whose rule has changed components follow it.
+  // Call it after configure() and restore(). Results follow their rule if it moved between
+  // components.
   void meet_neighbours();
-  // A component that is removed says since when it has run. Its results then follow their rules
-  // too, and it gets the keys of the rules that are new in other components.
+  // A removed component passes `ran_since_ms`, so that its results move along with their rules. It
+  // then gets the keys of the rules that are new in other components.
   std::set<uint64_t> leave_neighbours(std::optional<int64_t> ran_since_ms = std::nullopt);
-  // Results that other nodes may go on with stay in their component.
+  // With peers, results don't move to another component, since other nodes may continue them.
   void set_has_peers(bool has_peers) { has_peers_ = has_peers; }
   std::string state();
   std::vector<GuessedType> guessed_types();
@@ -80,7 +81,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Returns the key of the rules, or an empty text while they are new. A restart in that time must
   // leave them new, since their results may have no places in a budget yet.
   std::string settled_rules();
-  // Rules that aren't known are taken to be the present ones.
+  // Restores the key from settled_rules(). If none was saved, the rules count as unchanged.
   void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
   void set_raw_members(bool has_any) {
@@ -104,13 +105,13 @@ class Aggregator final : public outgoing::SamplesRelay {
     table_.set_shared_until(time_ms);
   }
 
-  // Adopts well-formed totals from disk: all if they have proven to fit, else what memory allows.
-  // Without any, results begin once a predecessor has had the time `overlap` to stop.
+  // Adopts valid totals from disk: all if they are known to fit, else as many as memory allows.
+  // Without any, results begin after `overlap`, which gives a predecessor time to stop.
   enum class Fit : uint8_t { unknown, proven };
   void restore(std::string_view records, Duration overlap = {}, Fit fit = Fit::unknown);
-  // Says that series of these records may have ended without a trace; see LostMarkers.
+  // Notes that restored pushed gauges may have ended without a marker; see LostMarkers.
   void doubt_pushed_gauges();
-  // Counts the samples or adopts the totals in well-formed records of a cluster.
+  // Takes valid records from another node, and counts their samples or adopts their totals.
   void take_records(std::string_view records);
   // Sets which results are counted here. Returns the state of those that leave, and forgets it.
   std::string place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving);
@@ -121,41 +122,41 @@ class Aggregator final : public outgoing::SamplesRelay {
 
   // Refuses further batches. Results can still be sent.
   void stop_taking() { ExportedReceiver::close(); }
-  // Also lets go of all series, since others may keep the receiver for longer than the store lives.
+  // Also releases all series, since other components may keep the receiver beyond the store's life.
   void shut_down();
 
  private:
-  // Each slot remembers this about its series.
+  // Says where a series goes: into a result, through unchanged, or both. There is one per slot.
   struct Place {
     uint32_t generation = 0;
     InputNumber input : 30 = 0;  // 0 for a matched series means that there was no room.
     uint32_t is_matched : 1 = 0;
     uint32_t is_passed : 1 = 0;
 
-    // This lasts as long as the former places are kept.
+    // A muted series is neither counted nor passed on, for as long as former places are kept.
     bool is_muted() const { return !is_matched && !is_passed; }
   };
-  // The replicas of a series share an input, so that can't tell which slots lead to it.
+  // The replicas of a series share one input, so the input can't tell which slots lead to it.
   struct ReplicaPlace {
     uint64_t input_id = 0;
     Replica replica = 0;
-    bool is_new = false;  // No sample has been counted since it was looked up.
+    bool is_new = false;  // No sample has been counted since the input was looked up.
   };
-  // The part of a batch that goes on.
+  // The part of a batch that is passed on unaggregated.
   struct Passed {
     std::vector<Sample> samples;
     std::vector<HistogramSample> histograms;
     std::vector<Exemplar> exemplars;
     std::vector<CreatedTimestamp> created;
     std::vector<SeriesMetadata> metadata;
-    std::vector<SeriesRef> described;  // Keeps the results among them alive.
+    std::vector<SeriesRef> described;  // Keeps the result series in this batch alive.
   };
-  // A gauge that passes until `time_ms`. Its last scrape before that is overdue at `due_ms`.
+  // A gauge that is sent raw until `time_ms`. Its last scrape before that is overdue at `due_ms`.
   struct Switch {
     SeriesRef series;
     int64_t time_ms = 0;
     int64_t due_ms = 0;
-    bool only_awaits_marker = false;  // It has passed before, and no longer does.
+    bool only_awaits_marker = false;  // The gauge was sent raw before, but no longer is.
     int64_t step_ms = 0;
   };
   struct IndexedRules {
@@ -167,27 +168,27 @@ class Aggregator final : public outgoing::SamplesRelay {
     const BatchFacts& facts = current_batch_facts();
     const int64_t time_ms = facts.reports.empty() ? never : facts.reports.front().timestamp_ms;
     const int64_t step_ms = std::min<int64_t>(facts.scrape_interval / 1ms, Reading::step_max_ms);
-    // The scrape's list of added series holds only right after a scrape that has succeeded.
+    // The scrape's list of added series is only valid right after a successful scrape.
     const bool follows_success =
         time_ms != never && time_ms < facts.previous_scrape_ms + 2 * step_ms;
     const std::unordered_set<const Series*> added{facts.added.begin(), facts.added.end()};
 
-    // An aggregation in front pushes its results.
+    // The results of an upstream aggregation count as pushed.
     bool is_pushed() const { return facts.previous_push_ms != nullptr || facts.is_aggregated; }
     bool has_source() const { return time_ms != never || is_pushed(); }
     bool has_added(const Series& series) const { return added.contains(&sent_series(series)); }
   };
-  using PassTime = std::optional<int64_t>;  // It is empty for a sample that doesn't pass.
+  using PassTime = std::optional<int64_t>;  // Empty for a sample that isn't passed on.
   struct Way {
     PassTime pass_ms;
     int64_t begins_ms = 0;  // If the sample counts in a result, it does from this time on.
   };
   enum class StartSource : uint8_t { batch, facts };
-  // This result has lost its rule.
+  // A result whose rule is gone.
   struct Orphan {
     SeriesRef result;
     RecordHead head;
-    bool may_stay = false;  // Its labels don't show whether an edited rule still leads to it.
+    bool may_stay = false;  // The labels don't show whether an edited rule still produces it.
   };
   enum class Loss : uint8_t { rules, component };
   struct Estate {
@@ -221,12 +222,12 @@ class Aggregator final : public outgoing::SamplesRelay {
   PassTime pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape, Passed& passed)
       REQUIRES(mutex_);
-  // The results of an aggregation in front move among the members without notice, so the point
-  // before each one may have gone by other rules.
+  // The results of an upstream aggregation move among cluster members without notice, so each
+  // point's predecessor may have been handled by other rules.
   bool is_roaming(const BatchFacts& facts) const REQUIRES(mutex_) {
     return facts.is_aggregated && !other_rules_.empty();
   }
-  // The next scrape may come a little early.
+  // Tells whether this is the last scrape before the switch. The next may come a little early.
   static bool is_last_before(int64_t switch_ms, int64_t scrape_ms, int64_t step_ms) {
     return scrape_ms >= switch_ms || scrape_ms + step_ms * 9 / 10 > switch_ms;
   }
@@ -256,8 +257,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   void begin_batch() REQUIRES(mutex_);
   size_t room() REQUIRES(mutex_);
   static constexpr size_t closing_bytes_per_input = 36;
-  // Each closing needs about this much further memory, so the table must leave it free. The labels
-  // of each result are written into the state, into a writer's record and into its request.
+  // Returns about how much extra memory closing the intervals needs, which the table must leave
+  // free. Each result's labels are copied into the state, a writer's record and its request.
   size_t closing_bytes() const REQUIRES(mutex_) {
     return table_.inputs_count() * closing_bytes_per_input + table_.groups_count() * 640 +
            table_.label_bytes() * 3 + table_.output_bytes() + table_.bucket_bytes();
@@ -283,7 +284,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   Replica replica_of(const Series& series) const REQUIRES(mutex_) {
     return series.slot() < replica_places_.size() ? replica_places_[series.slot()].replica : 0;
   }
-  // Tells whether the sample before this one may have gone another way.
+  // Tells whether the series' previous sample may have been routed elsewhere.
   bool is_new_here(const Series& series, InputNumber input, const BatchFacts& facts)
       REQUIRES(mutex_) {
     return (replica_of(series) != 0 &&
@@ -291,7 +292,7 @@ class Aggregator final : public outgoing::SamplesRelay {
            table_.input(input).scraped_ms < facts.previous_scrape_ms || facts.is_new_target ||
            is_roaming(facts);
   }
-  // The series is sent in another way from now on, so its total must not make up for the gap.
+  // Notes that the series is routed elsewhere from now on, so its total must not fill the gap.
   void end_input(InputNumber input, int64_t time_ms) REQUIRES(mutex_) {
     count_or_keep(input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true}, nullptr);
   }
@@ -326,51 +327,55 @@ class Aggregator final : public outgoing::SamplesRelay {
   Mutex mutex_;
   int64_t now_ms_ GUARDED_BY(mutex_);  // The time of the current batch or closing.
   Table table_ GUARDED_BY(mutex_);
-  std::vector<Place> places_ GUARDED_BY(mutex_);                 // The index is the slot.
-  std::vector<ReplicaPlace> replica_places_ GUARDED_BY(mutex_);  // The same, if there are replicas.
+  std::vector<Place> places_ GUARDED_BY(mutex_);  // Indexed by the series' slot.
+  // Indexed by slot, if there are replicas.
+  std::vector<ReplicaPlace> replica_places_ GUARDED_BY(mutex_);
   std::string replica_label_ GUARDED_BY(mutex_);
   RemovedLabels removed_labels_ GUARDED_BY(mutex_);
   std::string rules_problem_ GUARDED_BY(mutex_);
-  std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);  // It contains their keys.
-  // The places by the former rules. Each is ended by a later sample of its series.
+  // The keys of rules that matched.
+  std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);
+  // Where each series went under the former rules. A later sample of the series ends its entry.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
-  std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // The key is the slot.
-  // These gauges have come from a result of another member, and pass from their switch on.
+  std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // Keyed by the series' slot.
+  // Gauges that were in a result on another member, and are sent raw from their switch time on.
   std::unordered_map<uint32_t, Switch> arrivals_ GUARDED_BY(mutex_);
   std::vector<IndexedRules> other_rules_ GUARDED_BY(mutex_);
-  RuleIndex former_rules_ GUARDED_BY(mutex_);  // It is empty outside of a cluster.
+  RuleIndex former_rules_ GUARDED_BY(mutex_);  // Empty outside of a cluster.
   PassedSeries passed_series_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
   std::atomic<bool> has_peers_ = false;
-  // These outputs have gone to a neighbour since the last closing. It contains their uids.
+  // The uids of the outputs that have moved to another component since the last closing.
   std::unordered_set<uint64_t> released_ GUARDED_BY(mutex_);
   bool are_rules_reloaded_ GUARDED_BY(mutex_) = false;
   std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
   // For each metric, these are the names of the labels that its stored results had at the start.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_
       GUARDED_BY(mutex_);
-  std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // The keys of the last change.
-  std::vector<SeriesRef> muted_ GUARDED_BY(mutex_);  // Nothing else may keep their slots.
+  std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // Keys of the last added rules.
+  std::vector<SeriesRef> muted_ GUARDED_BY(mutex_);  // Keeps the slots of muted series alive.
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
-  // A budget spares the results until then. The first ones may be late, so they set the time.
+  // prometheus.budget spares the results until this time. The first ones set it, as they may be
+  // late.
   static constexpr int64_t until_first_results = INT64_MAX;
   int64_t rules_new_until_ms_ GUARDED_BY(mutex_) = until_first_results;
-  // Says when a series with the labels of a result has last passed. The key is its uid.
+  // When a raw series with the labels of a result was last passed on, keyed by the series' uid.
   std::unordered_map<uint64_t, int64_t> contested_ GUARDED_BY(mutex_);
   std::string contested_problem_ GUARDED_BY(mutex_);
-  uint64_t contested_uid_ GUARDED_BY(mutex_) = 0;  // The series that this text names.
-  size_t state_bytes_ GUARDED_BY(mutex_) = 0;      // The size of the last one, with its histograms.
+  uint64_t contested_uid_ GUARDED_BY(mutex_) = 0;  // The series that the problem text names.
+  size_t state_bytes_ GUARDED_BY(mutex_) = 0;  // The size of the last saved state, with histograms.
   size_t inputs_max_ GUARDED_BY(mutex_) = 0;
   int64_t called_ms_ GUARDED_BY(mutex_);  // The last call of close_intervals().
-  int64_t closed_ms_ GUARDED_BY(mutex_);  // The last one that returned something.
+  int64_t closed_ms_ GUARDED_BY(mutex_);  // When close_intervals() last returned results.
   int64_t next_look_ms_ GUARDED_BY(mutex_) = 0;
   int64_t rested_ms_ GUARDED_BY(mutex_) = 0;
-  int64_t swept_ms_ GUARDED_BY(mutex_) = 0;  // When ended series last had to make room.
+  int64_t swept_ms_ GUARDED_BY(mutex_) = 0;  // When ended series were last removed to make room.
   std::vector<RuleView> views_ GUARDED_BY(mutex_);
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
-  size_t closable_output_bytes_ GUARDED_BY(mutex_) = 0;  // There was room beside these.
+  // The output bytes when room was last confirmed.
+  size_t closable_output_bytes_ GUARDED_BY(mutex_) = 0;
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_sources_ GUARDED_BY(mutex_) = false;
   std::string for_others_ GUARDED_BY(mutex_);

@@ -10,16 +10,16 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Each look walks through all inputs, so a large table rests longer between two of them.
+// Each check for closable intervals reads all inputs, so a large table is checked less often.
 constexpr int64_t looks_per_interval = 12;
 constexpr size_t inputs_per_rest_ms = 125;
 constexpr size_t rest_max_ms = 10'000;
-// If a call is later than this, the program didn't run in between.
+// If a call is late by more than this, the program is taken to have been paused.
 constexpr int64_t pause_min_ms = 3000;
-// After a start, each series is tried with the shapes of its metric.
+// Limits the sets of label names per metric, since each series is tried with all after a start.
 constexpr size_t shapes_per_metric_max = 64;
 
-// Each closing writes the whole state to disk, so it waits until it is worth that.
+// Each closing writes the whole state to disk, so it waits until enough results are ready.
 bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_ms,
                    int64_t interval_ms) {
   if (since_last_ms >= interval_ms || closings.is_urgent) return true;
@@ -129,8 +129,8 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   return {std::move(results), write_state(), std::move(problem), doubts_about(table_, closings)};
 }
 
-// Results take about two thirds of their estimate. With all of it, the restored totals of a full
-// program would keep its targets from being scraped again.
+// Only about two thirds of the results' estimated memory is really used. Reserving all of it would
+// keep a full program from scraping its targets again after it has restored its totals.
 void Aggregator::note_size() {
   inputs_.set(static_cast<double>(table_.inputs_count()));
   headroom_.set((2 * closing_bytes() + table_.inputs_count() * closing_bytes_per_input) / 3);
@@ -141,24 +141,24 @@ bool Aggregator::has_passed(const Series& series) {
   if (series.slot() >= places_.size()) return false;
   Place& place = places_[series.slot()];
   if (place.generation != series.generation() || !place.is_passed) return false;
-  place = {};  // Only another sample of the series brings its place back.
+  place = {};  // Only the series' next sample sets the entry again.
   return true;
 }
 
-// The owner of a result doesn't see the series that pass on other nodes.
+// Tells a result's owner about a raw series with the same labels, which it can't see itself.
 void Aggregator::report_contested(const Group& group) {
   writer_.begin(group.head, *group.result, nullptr);
   writer_.add_contest();
   writer_.end(for_others_);
 }
 
-// A result with the labels of a series that passes would mix two histories in the backend.
+// A result with the same labels as a raw series would mix two histories in the backend.
 std::string Aggregator::withhold_contested(Results& results, const Closings& closings) {
   std::erase_if(contested_, [this](const auto& entry) {
     mutex_.assume_held();
     return now_ms_ - entry.second > table_.timing().stale_after_ms;
   });
-  // A result that gives way to its own series, or that has ended, loses nothing.
+  // Withholding a result loses nothing if it has ended, or if its own raw series replaces it.
   std::unordered_set<const Series*> replaced;
   bool is_named = false;
   for (size_t i = 1; i < closings.groups.size(); ++i) {
@@ -168,7 +168,8 @@ std::string Aggregator::withhold_contested(Results& results, const Closings& clo
     for (const SeriesRef& series : group.outputs) {
       if (has_passed(*series)) contested_[series->uid()] = now_ms_;
       if (contested_.empty() || !contested_.contains(series->uid())) continue;
-      // The backend has the other series' value, so going on would be a rise of the whole total.
+      // The backend has the raw series' value, so resuming the total would look like a huge
+      // increase.
       group.progress.must_restart = true;
       if (!closings.groups[i].has_live ||
           (group.is_unchanged() && series.get() == group.result.get())) {
@@ -241,7 +242,7 @@ std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::Owne
 void Aggregator::begin_again(std::string node_name) {
   const MutexLock lock(mutex_);
   table_.set_node_label(std::move(node_name));
-  // Another node may have sent the time until now, and samples from before may still be on the way.
+  // Another node may have sent points up to now, and older samples may still be on the way.
   table_.set_first_time(to_unix_milliseconds(clock_.wall()));
   table_.give_up([](uint64_t) { return true; });
 }
@@ -253,7 +254,7 @@ std::string Aggregator::state() {
 }
 
 std::string Aggregator::write_state() {
-  // Growing the text would need its memory twice. Pages that stay untouched cost nothing.
+  // Growing the string would need its memory twice. Reserved but untouched pages cost nothing.
   std::string state;
   state.reserve(std::max(closing_bytes(), 2 * state_bytes_));
   table_.write([](uint64_t) { return true; }, now_ms_, state);
@@ -345,7 +346,7 @@ std::vector<RuleView> Aggregator::rule_views() {
 
 Result<> Aggregator::send(Results& results) {
   if (const MutexLock lock(mutex_); !released_.empty()) {
-    // An heir behind this component would take them for further series.
+    // Results that moved to a downstream component are left out, or it would count them as inputs.
     results.remove([&](const Series& series) {
       mutex_.assume_held();
       return released_.contains(series.uid());

@@ -109,7 +109,7 @@ void reduce_bounds(Buckets& buckets, const std::vector<double>& fewer) {
   buckets.bounds = fewer;
 }
 
-// Gives both the same layout. Both must be custom, or neither.
+// Gives both histograms the same layout. Both must have custom bounds, or neither.
 void align(Buckets& one, Buckets& other) {
   if (one.bounds != other.bounds) {
     std::vector<double> common;
@@ -186,7 +186,7 @@ bool is_valid_side(const Side& side, int64_t index_min, int64_t index_max) {
 }  // namespace
 
 std::optional<Buckets> Buckets::from(const NativeHistogram& histogram) {
-  // Custom buckets have no lower resolution.
+  // Custom buckets can't be reduced to a lower resolution.
   if (histogram.custom_bounds.size() >= buckets_max) return std::nullopt;
   const bool is_float = histogram.is_float;
   auto positive = read_side(histogram.positive_spans, histogram.positive_deltas,
@@ -286,7 +286,7 @@ bool Buckets::is_coarser_than(const Buckets& other) const {
 }
 
 Buckets Buckets::since(Buckets before) const {
-  // A running histogram only ever gets coarser.
+  // A running histogram only ever gets coarser, so a finer schema means a reset.
   if (count < before.count || is_custom() != before.is_custom() || schema > before.schema)
     return *this;
   Buckets rise = *this;

@@ -8,11 +8,11 @@ namespace {
 
 // Describes the inputs of a group that aren't idle.
 struct InputSummary {
-  int64_t complete_ms = INT64_MAX;  // Until then, all awaited inputs are known.
+  int64_t complete_ms = INT64_MAX;  // All awaited inputs are known up to this time.
   int64_t newest_ms = never;
-  int64_t raw_ms = INT64_MAX;  // The next time from which one of them is sent raw.
+  int64_t raw_ms = INT64_MAX;  // The next time from which an input is sent raw.
   uint32_t arrived_s = 0;      // When the last sample arrived.
-  uint32_t step_ms = 0;        // The longest one.
+  uint32_t step_ms = 0;        // The longest sample interval of any input.
   bool has_live = false;       // Some input hasn't ended.
   bool has_histogram = false;
   bool has_laggard = false;
@@ -24,7 +24,7 @@ struct InputSummary {
 int64_t known_until(const Reading& reading, const Group& group) {
   if (group.is_total()) return reading.time_ms;
   if (reading.has_ended) return INT64_MAX;
-  // Another replica may see its end at any time.
+  // With replicas, the gauge is only known up to its sample, since another may see it end any time.
   return reading.time_ms + (group.has_replicas ? 0 : group.step_of(reading) * 9 / 10);
 }
 
@@ -62,7 +62,7 @@ std::vector<InputSummary> summarize_inputs(Table& table, uint32_t now_s) {
   return summaries;
 }
 
-// A total's last point has all counts, so it can't be older than those of series that have left.
+// A total's last point includes all counts, so it can't be older than those of former inputs.
 void include_former_inputs(std::span<const Group> groups, int64_t now_ms,
                            std::span<InputSummary> summaries) {
   for (size_t i = 1; i < groups.size(); ++i) {
@@ -72,7 +72,7 @@ void include_former_inputs(std::span<const Group> groups, int64_t now_ms,
   }
 }
 
-// The key is the owner key of a classic histogram, and the value says until when it is known.
+// Maps the owner key of a classic histogram to the time up to which its values are known.
 using KnownUntil = std::unordered_map<uint64_t, int64_t>;
 
 void lower_to(KnownUntil& known, const Group& part, int64_t time_ms) {
@@ -94,7 +94,7 @@ KnownUntil review_gathering(Table& table, uint32_t now_s) {
   return known;
 }
 
-// The parts of a classic histogram wait for what is being gathered, and for each other.
+// The parts of a classic histogram wait for each other, and for samples that are held back.
 void join_parts(std::span<const Group> groups, KnownUntil known,
                 std::span<InputSummary> summaries) {
   for (size_t i = 1; i < groups.size(); ++i) {
@@ -111,9 +111,9 @@ void join_parts(std::span<const Group> groups, KnownUntil known,
 // Describes what a total has counted beyond its last complete interval. The parts of a classic
 // histogram share one, since their points must have the same time.
 struct Remainder {
-  int64_t from_ms = never;  // The end of that interval.
+  int64_t from_ms = never;  // The end of the last complete interval.
   int64_t newest_ms = never;
-  double rate = 0;  // The increase per millisecond in that interval.
+  double rate = 0;  // The increase per ms in the last complete interval.
   double increase = 0;
 
   void add(const Progress& progress, const InputSummary& inputs) {
@@ -146,11 +146,11 @@ std::unordered_map<uint64_t, Remainder> find_remainders(std::span<Group> groups,
   return remainders;
 }
 
-// Closing the incomplete intervals would show a dip, and leaving them open would lose their counts
-// if the disk doesn't last.
+// Dates a last point with all remaining counts. Closing the incomplete intervals instead would show
+// a dip, and leaving them open would lose their counts if the disk doesn't last.
 void date_remainder(const Remainder& rest, const Progress& progress, int64_t complete_ms,
                     int64_t interval_ms, int64_t now_ms, Closing& closing) {
-  // The pause after a former stop isn't needed for a point that is dated by the rate too.
+  // A point that is dated by the rate needn't respect the pause that follows an earlier stop.
   const bool follows_stop = progress.before_stop_ms != never && progress.is_open;
   const int64_t earliest_ms =
       std::max({complete_ms, rest.from_ms + 1, follows_stop ? never : closing.from_ms});
@@ -189,7 +189,7 @@ class Closer {
     Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
     if (!is_stop_ && (awaits_further_inputs(group, inputs) || awaits_type(group, inputs)))
       return {.has_live = inputs.has_live};
-    // Only some of a singleton's first sums would be ready.
+    // A stopping singleton sends no first sums of gauges, since only some of them would be ready.
     if (is_stop_ && table_.is_singleton() && !group.is_total() && !progress.is_open) return {};
     if (inputs.is_waiting() && !is_stop_) {
       // One input that is far behind must not hold up the others without a limit.
@@ -199,16 +199,16 @@ class Closer {
     group.is_total() ? close_total(group, inputs, closing) : close_gauge(group, inputs, closing);
     if (closing.last_ms < closing.from_ms) closing.last_ms = never;
     if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && !has_late_increases(group)) {
-      // An early marker leaves room for the backlog of a sender that returns, but a backend refuses
-      // one from long ago.
+      // An early staleness marker leaves room for a returning sender's backlog, but backends refuse
+      // a marker that is too old.
       constexpr int64_t age_max_ms = 20 * 60'000;
       const int64_t end_ms = std::max({group.ended_ms, inputs.newest_ms + 1, now_ms_ - age_max_ms});
       if (inputs.newest_ms == never || timing_.end_from(end_ms) <= now_ms_)
         closing.marker_ms = end_ms;
     }
     const int64_t scraped_ms = std::max(inputs.newest_ms, progress.sent_ms) - inputs.step_ms;
-    // The results that have taken its gauges only show them from the end of the interval on. The
-    // last member with the former rules may finish its scrapes after it has said goodbye.
+    // The results that took over these gauges only show them from the end of the interval on. The
+    // last member with the old rules may finish its scrapes after it has announced its departure.
     if (!group.is_total() && closing.marker_ms != never && progress.is_open &&
         table_.may_have_moved(group, scraped_ms - transit_max_ms) && is_aggregated(group))
       closing.marker_ms = timing_.end_from(closing.marker_ms);
@@ -226,9 +226,9 @@ class Closer {
   }
 
  private:
-  // An aggregation in front sends each result when that is complete, with the times that it has
-  // waited for. Senders bring their backlogs in the same way. A new result can't await those that
-  // haven't come yet one by one.
+  // An upstream aggregation sends each result late, once it is complete, and backlogs arrive in the
+  // same way. A new result doesn't know which inputs are still to come, so it waits a while for all
+  // of them.
   bool awaits_further_inputs(const Group& group, const InputSummary& inputs) const {
     const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
     return (group.head.has_results || group.has_had_backlog) && group.progress.sent_ms == never &&
@@ -236,15 +236,14 @@ class Closer {
            now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
   }
 
-  // In a sum of counters that are taken for gauges, each one that comes or goes is a spike.
+  // If counters are mistaken for gauges, each one that comes or goes is a spike in their sum.
   bool awaits_type(const Group& group, const InputSummary& inputs) const {
     return table_.may_get_type(group, now_ms_) && !group.is_total() && !group.is_unchanged() &&
            !group.progress.is_open && inputs.is_waiting() && group.rises > 4 * group.falls;
   }
 
-  // Gauges that go raw are sent ahead of their switch. A query would add the last point of their
-  // sum to them until the next one has arrived, so that is sent ahead too. Returns its time, or
-  // `never`.
+  // Gauges that switch from a sum to raw are sent ahead of the switch. Queries would add the sum's
+  // last point to them, so its next point is sent ahead too. Returns that point's time, or `never`.
   int64_t time_ahead(const Group& group, const InputSummary& inputs) {
     if (is_stop_ || !group.progress.is_open || group.is_total() || group.is_own_input) return never;
     const auto is_near = [this](int64_t time_ms) {
@@ -253,7 +252,7 @@ class Closer {
     if (is_near(inputs.raw_ms) && inputs.raw_ms % timing_.interval_ms == 0 &&
         inputs.complete_ms >= inputs.raw_ms - timing_.interval_ms)
       return inputs.raw_ms;
-    // The sum of a removed rule needs no notice, since it has nothing left to wait for.
+    // The sum of a removed rule needs no advance notice, since it has no input left to wait for.
     const bool ends = !inputs.has_live && is_near(group.ended_ms) &&
                       !table_.rules().with_key(group.head.rule_key) && !is_aggregated(group);
     return ends ? group.ended_ms : never;
@@ -262,7 +261,7 @@ class Closer {
   void follow_rollout(const Group& group, const InputSummary& inputs, Closing& closing) {
     if (!group.is_unchanged() || now_ms_ <= (inputs.arrived_s + int64_t{2}) * 1000 + inputs.step_ms)
       return;
-    // A node with the former rules can't know where the series is, and only a gauge needs an end.
+    // A node with the old rules can't know where the series went, and only gauges need a marker.
     closing.may_pass_elsewhere = table_.rules().with_key(group.head.rule_key)
                                      ? (group.is_total() ? group.ended_ms < group.progress.newest_ms
                                                          : closing.marker_ms == never)
@@ -295,8 +294,8 @@ class Closer {
       closing.until_ms = closing.last_ms = inputs.newest_ms;
     // The inputs may have been forgotten to make room.
     if (inputs.newest_ms == never) closing.until_ms = now_ms_;
-    // Points with only what came late would close the intervals of series that may still return.
-    // Any that has a step may, since a failed scrape ends it with the same marker as a removal.
+    // Points with only late increases would close intervals for series that may still return. Any
+    // series with a known step may, since a failed scrape and a removal send the same marker.
     if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && inputs.step_ms == 0 &&
         has_late_increases(group)) {
       const int64_t end_ms = timing_.end_from(std::max(progress.late_until_ms, closing.from_ms));
@@ -317,7 +316,7 @@ class Closer {
       if (!inputs.has_live)
         closing.until_ms = std::min(std::max(group.ended_ms, inputs.newest_ms + 1) - 1, now_ms_);
     } else if (!progress.is_open && progress.began_ms != never) {
-      // The first sum waits until each target has had its turn.
+      // The first sum waits until each target has been scraped once.
       const int64_t began_ms = std::max(progress.began_ms, table_.common_begin());
       closing.from_ms = std::max(closing.from_ms, began_ms + std::max(inputs.step_ms, 1U));
     }
@@ -335,7 +334,7 @@ class Closer {
   }
 
   Table& table_;
-  std::optional<std::set<std::string_view>> names_;  // The store owns the text.
+  std::optional<std::set<std::string_view>> names_;  // The names are views into the series store.
   const Timing& timing_;
   const int64_t now_ms_;
   const bool is_stop_;

@@ -7,8 +7,8 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// A sender may mark a start with an ordinary zero. That arrives together with the next sample,
-// however much older it is.
+// A sender may mark a counter's start with an ordinary zero sample. That zero arrives together with
+// the next sample, however much older it is.
 bool looks_like_start(const Reading& last, const Buckets* histogram, const Reading& sample) {
   constexpr int64_t tolerance_ms = 2000;
   const int64_t waited_ms = (int64_t{sample.arrived_s} - last.arrived_s) * 1000;
@@ -16,8 +16,8 @@ bool looks_like_start(const Reading& last, const Buckets* histogram, const Readi
          sample.time_ms - last.time_ms > waited_ms + tolerance_ms;
 }
 
-// A sender's clock may always be ahead, but after a leap there, the right samples would be late.
-// The leap is believed if no right sample follows in time.
+// A sender's clock may be constantly ahead, but a sudden leap would make correct samples late. So a
+// leap is only accepted if no correct sample follows in time.
 bool leaps_ahead(const Reading& last, const Reading& sample, const Timing& timing) {
   const auto lead_ms = [](const Reading& one) {
     return one.time_ms - (one.arrived_s + 1LL) * 1000;
@@ -45,12 +45,12 @@ bool precedes_move(const Reading& sample, const Reading& last, const Timing& tim
          move_ms % timing.interval_ms == 0;
 }
 
-// A scrape says its interval. Otherwise the step follows the gaps, but one outage only doubles it.
+// Scrapes state their interval. Otherwise it is learned from gaps, and one outage only doubles it.
 uint32_t step_after(const Reading& last, const Reading& sample, const Group& group) {
   if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
   const int64_t gap_ms = sample.time_ms - last.time_ms;
   if (gap_ms > learned_step_max_ms || sample.is_first || last.is_start) return last.step_ms;
-  // A sum in front has points between the ends of its intervals when gauges leave it.
+  // An upstream sum has extra points within its intervals when gauges leave it.
   if (group.is_chained_gauge() && gap_ms < last.step_ms && sample.time_ms % gap_ms != 0)
     return last.step_ms;
   const int64_t limit_ms = last.step_ms == 0 || last.is_first ? gap_ms : 2 * int64_t{last.step_ms};
@@ -64,13 +64,13 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
   if (replica != 0 && was_delivered(number, sample)) return Counted::duplicate;
   if (gathering_.id_of(number) == 0) return count_now(number, sample, histogram, replica);
-  // Shards change their way at different samples, but all buckets must leave out the same time.
+  // A sender's shards are rerouted at different samples, but all buckets must skip the same time.
   if (sample.is_first && sample.is_start && std::isnan(sample.value)) {
     for (const InputNumber part : gathering_.parts_with(number))
       count_now(part, sample, nullptr, 0);
     return Counted::yes;
   }
-  // A part that comes by itself must have no say in the choice of the replica.
+  // A histogram part that comes alone must not influence the choice of the replica.
   const bool leaves_pair =
       sample.is_start && std::isnan(sample.value) && group_of(number).has_replicas;
   if (leaves_pair || histogram != nullptr || sample.step_ms != 0 || !group_of(number).is_total()) {
@@ -108,9 +108,9 @@ void Table::finish_gathering(const OwnerTest& is_chosen) {
   count_released();
 }
 
-// A scrape that misses a series sends a marker. A gap without one is an outage of the scraper,
-// which is made up for, unless the series may have been sent raw meanwhile: by a member with other
-// rules, or by the former process, if that ran on without it.
+// A scrape that misses a series sends a staleness marker. A gap without one is a scraper outage,
+// and is filled, unless the series may have been sent raw meanwhile: by a member with other rules,
+// or by the previous process.
 bool Table::was_sent_otherwise(InputNumber number, const Reading& sample) {
   const Reading& last = inputs_[number].reading;
   if (last.has_ended && last.arrived_s == 0) return sample.time_ms > last.time_ms;
@@ -119,7 +119,7 @@ bool Table::was_sent_otherwise(InputNumber number, const Reading& sample) {
   if (sample.step_ms == 0 || last.time_ms > sample.time_ms - step_ms * 3 / 2 || last.is_start ||
       !group_of(number).is_total())
     return false;
-  // A series that has ended and is back with the start has hardly been failing until just then.
+  // An ended series that is back right at the start was probably routed elsewhere, not failing.
   if (last.has_ended && sample.time_ms > owned_since_ms_ + step_ms + timing_.delay_max_ms)
     return false;
   if (!last.has_ended && group_of(number).head.is_shared &&
@@ -129,7 +129,7 @@ bool Table::was_sent_otherwise(InputNumber number, const Reading& sample) {
          owned_since_ms_ - int64_t{last.arrived_s} * 1000 > step_ms + timing_.delay_max_ms;
 }
 
-// Tells whether all series of a total that has been sent have missed a sample before this one.
+// Tells whether the total has been sent before, and all its series have missed a sample since.
 bool Table::is_silent(InputNumber number, const Reading& sample) {
   const Group& group = group_of(number);
   const Progress& progress = group.progress;
@@ -139,8 +139,8 @@ bool Table::is_silent(InputNumber number, const Reading& sample) {
          sample.time_ms - step_ms * 3 / 2 > std::max(progress.newest_ms, progress.sent_ms);
 }
 
-// Another writer has begun at zero, so the old total would be a rise of its whole value. A reset
-// changes no rate.
+// Another writer has begun at zero, so resuming the old total would look like a huge increase. A
+// reset changes no rate.
 void Table::restart_if_silent(InputNumber number, const Reading& sample) {
   if (is_silent(number, sample)) group_of(number).progress.must_restart = true;
 }
@@ -158,9 +158,9 @@ bool Table::is_backlog_after_change(const Reading& sample) const {
 Counted Table::count_now(InputNumber number, const Reading& sample, const Buckets* histogram,
                          Replica replica) {
   Reading& last = inputs_[number].reading;
-  // What a series has counted while it was sent in another way mustn't count again.
+  // Increases from the time in which the series was routed elsewhere must not count again.
   if (was_sent_otherwise(number, sample)) {
-    // A series that was led past the component may have gone to another one, also in a cluster.
+    // A series that bypassed this component may have gone to another aggregator, even in a cluster.
     const bool was_led_past = std::exchange(last, {}).has_ended;
     was_led_past ? restart_if_silent(number, sample) : restart_if_moved(number, sample);
   }
@@ -173,7 +173,7 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
                           : count_chosen(number, sample, histogram);
 
   if (number >= choices_.size()) choices_.resize(inputs_.size());
-  // One replica neither ends a series, nor brings it back to the place that it has left.
+  // A single replica can neither end a series nor bring it back to the result that it has left.
   if (is_before_move && (!last.has_ended || choices_[number].has_ended_before_move())) {
     return choices_[number].counts_before_move(replica, sample)
                ? count_before_move(number, sample, histogram)
@@ -184,7 +184,7 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
   const int64_t end_ms = ends_gauge ? choices_[number].note_marker(sample.time_ms, last) : never;
   const auto verdict = choices_[number].judge(replica, sample, last, timing_);
   if (verdict == ReplicaChoice::Verdict::duplicate) return Counted::duplicate;
-  // A gauge begins with the first sender that has it, so the one that it replaces must end then.
+  // A gauge begins with the first replica that has it, so the gauge that it replaces must end then.
   if (ends_gauge) return count_end(number, {.time_ms = end_ms});
   if (verdict == ReplicaChoice::Verdict::counts) return count_chosen(number, sample, histogram);
   // The new sender may lag a little behind the former one, which is no reset.
@@ -195,7 +195,7 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
     last.value = sample.value;
     keep_histogram(number, histogram);
   }
-  // A short time between the samples of two senders isn't their step.
+  // A short gap between the samples of two replicas must not be learned as the sample interval.
   Reading first = sample;
   if (first.step_ms == 0 && sample.time_ms < last.time_ms + last.step_ms)
     first.step_ms = last.step_ms;
@@ -231,7 +231,7 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   next.step_ms = step_after(last, sample, group) & Reading::step_max_ms;
   next.is_first = last.time_ms == never || last.is_start;
   next.is_start = sample.is_first;
-  // The first sample of a result doesn't tell its step, so any is allowed for.
+  // The first sample of an upstream result doesn't tell its interval, so the longest is assumed.
   const int64_t turn_ms = sample.is_scraped ? next.step_ms : timing_.stale_after_ms;
   const bool is_rolled_out = is_regular(next, group) && !group.has_lost_owner &&
                              may_have_moved(group, sample.time_ms - turn_ms);
@@ -245,14 +245,15 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
     if (is_total) counted = count_increase(number, next, histogram);
     if (!last.is_start && !last.has_ended) count_value(number, next);
   }
-  // Samples that have waited for a new owner lack the targets of the node that failed.
-  // Gauges that move here have had their turn, however long their step is, and have left their
-  // former place, so the point at their time is needed in any case.
+  // Samples that have waited for a new owner lack the targets of the node that failed. Gauges that
+  // move here have all been scraped, however long their interval is, and have left their old
+  // result, so the point at their time is always needed.
   int64_t began_ms =
       sample.is_moved() ? std::clamp(placed_ms_, sample.time_ms - timing_.lifetime_ms(next.step_ms),
                                      sample.time_ms - next.step_ms)
                         : std::max(sample.time_ms, placed_ms_);
-  // The same holds while rules are rolled out: the other targets are still in their former results.
+  // During a rollout of rules, the point is needed too: other targets are still in their old
+  // results.
   if (is_rolled_out) began_ms = std::min(began_ms, sample.time_ms - turn_ms);
   if (is_singleton_ && sample.is_scraped && !is_total && !group.has_state) note_new_sum(sample);
   if (!is_total && !next.is_start) group.progress.begin_at(began_ms);
@@ -291,7 +292,7 @@ void Table::note_new_sum(const Reading& sample) {
   if (sample.time_ms < first_sum_ms_ + sample.step_ms) common_begin_ms_ = sample.time_ms;
 }
 
-// A gauge that is dated ahead keeps that time, and takes the news until then.
+// A gauge that is dated ahead for a move keeps that timestamp, and takes newer values until then.
 Counted Table::count_before_move(InputNumber number, const Reading& sample,
                                  const Buckets* histogram) {
   Reading& last = inputs_[number].reading;
@@ -315,7 +316,8 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     add_last_value(number, 0, marker.time_ms);
     group.ended_ms = std::max(group.ended_ms, marker.time_ms);
     last.has_ended = true;
-    // A sample that the marker has overtaken would count into the same intervals again.
+    // The time advances to the marker, so that an older sample can't count into the intervals
+    // again.
     if (!group.is_total()) last.time_ms = marker.time_ms - 1;
     if (!group.is_total() && marker.has_ended) last.is_start = true;
   }
@@ -323,8 +325,8 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
   return Counted::yes;
 }
 
-// A scrape brings a sample or a marker each time, so a gauge with neither has gone another way. It
-// ends when it was due, which after a restart is the start. A pushed one may just be rare.
+// Each scrape brings a sample or a marker, so a gauge with neither was routed elsewhere. It ends
+// when it was due, or at the start after a restart. A pushed gauge may just be rare.
 void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const Reading& last = inputs_[number].reading;
   const Group& group = group_of(number);
@@ -339,7 +341,7 @@ void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
       is_regular(last, group) ? int64_t{last.arrived_s} * 1000 : group.lost_markers.resumed_ms;
   if (!is_overdue(last, group, step_ms, delay_ms, now_s)) return;
   if (may_go_raw(group)) return end_at_next_scrape(number, INT64_MAX);
-  // The scrapes of a target that has moved go on in step, however long its last sample has waited.
+  // A moved target keeps its scrape schedule, however long its last sample has waited.
   const int64_t scraped_ms = std::min(last.time_ms, (last.arrived_s + int64_t{1}) * 1000);
   count_end(number, {.time_ms = is_regular(last, group) && may_have_moved(group, scraped_ms)
                                     ? scraped_ms + step_ms
@@ -353,13 +355,14 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
                       .step_ms = sample.step_ms,
                       .arrived_ms = int64_t{sample.arrived_s} * 1000};
   if (last.is_start) {
-    // An aggregation in front sends its zero late, so that may be older than this node's ownership.
+    // An upstream aggregation sends its initial zero late, so it may predate this node's ownership.
     const int64_t since_ms = group_of(number).head.has_results ? first_time_ms_ : owned_since_ms_;
-    // The life of an old series isn't news, and the former process may have counted it.
+    // The lifetime count of an old series is no new increase, and the last process may have counted
+    // it.
     if (sample.time_ms - last.time_ms > timing_.stale_after_ms ||
         last.time_ms < since_ms - timing_.delay_max_ms)
       return Counted::yes;
-    // One that has missed its first turn may have been counted under other labels.
+    // A series whose first sample is overdue may have been counted under other labels.
     const int64_t step_ms = group_of(number).step_ms;
     const int64_t turn_ms = std::max({step_ms, int64_t{sample.step_ms}, timing_.interval_ms});
     if (last.is_first && step_ms != 0 && sample.time_ms - last.time_ms > turn_ms * 3 / 2)
@@ -384,7 +387,7 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     increase.histogram =
         std::make_unique<Buckets>(before != nullptr ? histogram->since(*before) : *histogram);
     if (before != nullptr && histogram->count < before->count) ++group_of(number).resets;
-    // It would stay in the total for ever.
+    // An infinite or NaN sum would stay in the total for ever.
     if (!std::isfinite(increase.histogram->sum)) increase.histogram->sum = 0;
   } else if (before == nullptr) {
     const bool is_reset = sample.value < last.value;
@@ -418,7 +421,7 @@ void Table::count_value(InputNumber number, const Reading& sample) {
   if (!group.is_total() && time_ms - last.time_ms > reach_ms &&
       group.progress.sent_ms < time_ms - reach_ms / 2)
     group.progress.skip_until(time_ms);
-  // A step that is learned has already grown by this gap.
+  // A sample interval that is learned from gaps has already grown by this gap.
   const int64_t step_ms = last.is_scraped ? sample.step_ms : expected_step(last, group);
   const bool was_away =
       is_regular(last, group) && may_have_moved(group, last.time_ms) &&

@@ -1,4 +1,5 @@
-// Ends the places that series had by the rules before a reload or a restart.
+// Ends series in their former results, or as raw series, when a reload or restart changes the
+// rules.
 #include <algorithm>
 #include <cmath>
 
@@ -9,8 +10,8 @@
 
 namespace alloy::prometheus::aggregate {
 
-// A series that hasn't left its place of an earlier change is still there. If it passes, it may be
-// in its next result too.
+// A series that hasn't moved since an earlier rule change is still where it was before that. If it
+// is still sent raw, it may be in its next result too.
 void Aggregator::retire_places() {
   if (table_.is_in_cluster())
     former_rules_ = RuleIndex({table_.rules().rules().begin(), table_.rules().rules().end()});
@@ -22,13 +23,13 @@ void Aggregator::retire_places() {
     former = places_[slot];
     if (!is_unended) continue;
     former.is_passed = 1;
-    former.is_matched = 0;  // This tells it from a series whose rule has kept its input.
+    former.is_matched = 0;  // Distinguishes it from a series whose rule has `keep_input`.
   }
   places_.clear();
 }
 
-// The disk doesn't have the former rules, but a result's labels say which ones its rule kept. A
-// result with a prefix isn't found, and no query adds it to the series either.
+// The former rules aren't stored, but a result's labels show which labels its rule kept. A result
+// with a prefix isn't found, which is fine since no query adds it to the raw series.
 void Aggregator::find_stored_place(const Series& series) {
   const auto shapes = stored_shapes_.find(value_of(labels_, metric_name_label));
   if (shapes == stored_shapes_.end()) return;
@@ -46,7 +47,7 @@ void Aggregator::find_stored_place(const Series& series) {
   }
   if (newest == 0 || table_.input(newest).slot != Input::no_slot) return;
   if (table_.group_of(newest).is_inherited && !table_.input(newest).reading.has_ended) {
-    // If it has passed here, it has only come as far as the neighbour.
+    // If this component passed the series on, it only got as far as the neighbouring aggregator.
     const Sample end{&series, now_ms_, stale_marker()};
     passed_series_.note({&end, 1}, now_ms_);
   } else if (former_places_[series.slot()].generation == series.generation()) {
@@ -63,8 +64,8 @@ Aggregator::Place Aggregator::former_place(const Series& series) const {
   return former.generation == series.generation() ? former : Place();
 }
 
-// A counter's new total begins with this sample, so the increase until it belongs to the former
-// one. After a crash, that is everything since the last saving.
+// A counter's new total begins with this sample, so the increase up to the sample belongs to the
+// former total. After a crash, that is everything since the last save.
 void Aggregator::count_into_former_total(const Series& series, Place place, const Reading& sample,
                                          const Buckets* histogram, const Scrape& scrape) {
   part_from_other_totals(series, place, sample, histogram, scrape);
@@ -75,7 +76,7 @@ void Aggregator::count_into_former_total(const Series& series, Place place, cons
   if (from.slot != series.slot() || from.group == to.group || from.reading.arrived_s == 0 ||
       !table_.group_of(former.input).is_total())
     return;
-  // Another replica may have begun the new total, and the buckets of a pair leave one by one.
+  // Another replica may have begun the new total, and replicated buckets move one by one.
   if (to.scraped_ms > from.scraped_ms ||
       (replica_of(series) != 0 && table_.gathering().id_of(former.input) != 0))
     return;
@@ -84,13 +85,13 @@ void Aggregator::count_into_former_total(const Series& series, Place place, cons
   former_places_[series.slot()].input = 0;
 }
 
-// A series that begins to pass may have the labels of its former result.
+// A series that is sent raw from now on may have the same labels as its former result.
 void Aggregator::follow_own_result(const Series& series, Place former) {
   const Input& input = table_.input(former.input);
   const Group& group = table_.group_of(former.input);
   const bool is_own = input.slot == series.slot() && group.result.get() == &series;
   if (is_own && !group.is_here) report_contested(group);
-  // Right after another total, its value would be a spike. A result that has ended begins at zero.
+  // Right after a total, the raw value would be a spike. An ended upstream result begins at zero.
   const bool restarts = current_batch_facts().is_aggregated && input.reading.has_ended;
   if (!former.is_muted() && (!is_own || !group.hides_own_input() || restarts)) return;
   places_[series.slot()].is_passed = 0;
@@ -118,7 +119,7 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   if (former.is_passed && !place.is_passed) {
     Group& group = table_.group_of(place.input);
     if (group.result.get() == &series && group.rule->keeps_name) {
-      // The series goes on as its result, which mustn't send what is left from an earlier time.
+      // The result continues the raw series, so it must not send leftover points of earlier times.
       if (group.is_unchanged()) group.progress.skip_until(time_ms);
     } else {
       passed.samples.push_back({&series, time_ms, stale_marker()});
@@ -126,13 +127,13 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   }
   if (!place.is_matched) follow_own_result(series, former);
   if (former.input == 0 || former.input == place.input) return time_ms;
-  // All gauges move at one time, when each has had its turn, so that no point has only some.
+  // All gauges move together once each has been scraped, so that no point has only some of them.
   const Timing& timing = table_.timing();
   const BatchFacts& facts = current_batch_facts();
   const int64_t own_ms =
       std::max<int64_t>(facts.is_aggregated ? timing.interval_ms : facts.scrape_interval / 1ms,
                         table_.input(former.input).reading.step_ms);
-  // Its last value mustn't expire while it waits for a much slower series.
+  // A gauge's last value must not expire while it waits for a much slower series.
   const int64_t step_ms =
       std::max(own_ms, std::min<int64_t>(table_.group_of(former.input).step_ms,
                                          timing.stale_after_ms - timing.interval_ms - own_ms));
@@ -144,9 +145,9 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   return time_ms;
 }
 
-// A result only has points at the ends of intervals. So a scraped gauge switches between passing
-// and a result at such an end, and a sum over both has it once at each moment. So does the result
-// of another aggregation that begins to pass. Returns `never` for all other samples.
+// Returns when a scraped gauge switches between raw and aggregated, or an upstream result becomes
+// raw, and `never` for other samples. The time is the end of an interval, since results only have
+// points there. So a sum over raw series and results has the gauge exactly once.
 int64_t Aggregator::time_of_switch(const Sample& sample) {
   const Series& series = *sample.series;
   const BatchFacts& facts = current_batch_facts();
@@ -173,15 +174,15 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
   const int64_t switch_ms = led_ms < limit_ms ? led_ms : timing.end_from(round_end_ms);
   if (step_ms == 0 || switch_ms >= limit_ms || group.is_total() || group.result.get() == &series)
     return never;
-  // It may have left its result before a restart or a further reload.
+  // The gauge may have left its result before a restart or a further reload.
   const Reading& last = table_.input(input).reading;
   const bool has_left = !former.is_passed && last.has_ended;
   return std::max(has_left ? std::min(switch_ms, last.time_ms + 1) : switch_ms,
                   is_result ? sample.timestamp_ms : facts.previous_scrape_ms + 1);
 }
 
-// Only the last scrape before the switch dates something ahead. So the next one is in order,
-// whichever way it goes.
+// Only the last scrape before the switch is dated ahead. So the next sample is in order, whether it
+// is sent raw or aggregated.
 Aggregator::PassTime Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) {
   Place& former = former_places_[sample.series->slot()];
   const int64_t step_ms = current_batch_facts().scrape_interval / 1ms;
@@ -207,7 +208,7 @@ Aggregator::PassTime Aggregator::pass_at_switch(Sample sample, int64_t switch_ms
   return passes ? PassTime(sample.timestamp_ms) : PassTime();
 }
 
-// For a gauge histogram, the value of `sample` is its sum. `time_ms` is when it counts by default.
+// For a gauge histogram, the value of `sample` is its sum. By default, it counts at `time_ms`.
 Aggregator::Way Aggregator::change_way(const Sample& sample, int64_t time_ms, const Scrape& scrape,
                                        Passed& passed) {
   if (const int64_t switch_ms = time_of_switch(sample); switch_ms != never)
@@ -218,9 +219,9 @@ Aggregator::Way Aggregator::change_way(const Sample& sample, int64_t time_ms, co
   return {may_arrive(scrape) ? pass_after_arrival(sample, scrape) : sample.timestamp_ms, begins_ms};
 }
 
-// The user's word holds for as long as queries see what a predecessor or another member has sent.
+// `end_input` applies for as long as queries see what a predecessor or another member has sent.
 bool Aggregator::is_said_to_be_raw(const Series& series, const Rule& rule) {
-  // Beside nodes that count by themselves, that time stays ahead and says nothing about rules.
+  // Beside nodes that don't share results, mixed_until() is always ahead and says nothing of rules.
   const int64_t mixed_ms = table_.mixed_until() <= now_ms_ ? table_.mixed_until() : 0;
   const int64_t raw_until_ms = std::max({rules_changed_ms_, table_.first_time(), mixed_ms});
   return rule.ends_input && now_ms_ < raw_until_ms + lookback_ms &&
@@ -233,10 +234,10 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
                                   Passed& passed) {
   const Series& series = *sample.series;
   const int64_t time_ms = sample.timestamp_ms;
-  // Beside a result with another name, the series does no harm, and may well go on.
+  // If the result has another name, the raw series does no harm and needs no marker.
   const Group& group = table_.group_of(place.input);
   if (group.is_total() || group.result.get() == &series || !group.rule->keeps_name) return time_ms;
-  // A former place ends by itself.
+  // A series that this component used to send raw gets its marker from end_former_place().
   if (!scrape.has_source() || former_place(series).is_passed ||
       table_.group_of(former_place(series).input).result.get() == &series ||
       scrape.has_added(series))
@@ -253,7 +254,7 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
     return time_ms;
   // A marker for a later time could follow points that another member has sent raw meanwhile.
   if (is_roaming(scrape.facts) || is_stale_marker(sample.value)) {
-    // The gauge ends at once, so its sum can't wait for a whole turn.
+    // The gauge ends at once, so its sum can't wait for a whole round of scrapes.
     if (is_roaming(scrape.facts)) table_.note_reloaded_rules(now_ms_);
     passed.samples.push_back({&series, time_ms, stale_marker()});
     return time_ms;
@@ -265,8 +266,8 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   const int64_t switch_ms =
       other_rules_.empty() ? timing.end_from(after_ms) : timing.switch_after(after_ms, step_ms);
   if (switch_ms - now_ms_ >= std::min(timing.stale_after_ms, future_max_ms)) return time_ms;
-  // The former process may have dated it for a switch already. Only the scraper of a target that
-  // isn't shared knows that no raw sample has followed.
+  // The previous process may have dated the gauge for a switch already. Only the scraper of a
+  // target that isn't shared knows that no raw sample has followed.
   const Reading& last = table_.input(place.input).reading;
   const bool is_counted =
       is_on_disk && last.is_scraped && !last.has_ended && !scrape.facts.is_shared;
@@ -280,7 +281,7 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
 void Aggregator::end_missed_switches(Closings::Occasion occasion) {
   const bool is_stop = occasion == Closings::Occasion::stop;
   std::vector<SeriesRef> ended;
-  // A backend takes the first series of a request for the replica that all are from.
+  // Markers are grouped by replica, since a backend judges a whole request by its first series.
   std::map<std::pair<Replica, std::string_view>, std::vector<Sample>> markers;
   MutexLock lock(mutex_);
   begin_batch();
@@ -296,14 +297,14 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
     const bool passes = former_place(*series).is_passed;
     if (only_awaits_marker ? is_stop : !passes) return true;
     if (!is_stop && now_ms_ < due_ms) return false;
-    // If it no longer comes here, a member with other rules may go on with the series.
+    // If the series no longer comes here, a member with other rules may be continuing it.
     const Place place = find(*series);
     const bool may_move =
         table_.may_lose_targets() || (only_awaits_marker && table_.mixed_until() > now_ms_);
     const bool has_left =
         !only_awaits_marker || table_.input(place.input).scraped_ms < switch_ms - step_ms;
     if (place.is_passed) return true;
-    // Its scrape may just be slow.
+    // The series' scrape may just be slow.
     if (!is_stop && may_move && has_left) return !only_awaits_marker || now_ms_ > due_ms + step_ms;
     if (passes) former_places_[entry.first] = {};
     const Replica replica = replica_of(*series);
@@ -338,7 +339,8 @@ void Aggregator::end_shared_gauges(int64_t time_ms) {
   table_.for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
     mutex_.assume_held();
     Progress& progress = group.progress;
-    // An aggregation in front goes on at members without this one, or has just stopped here.
+    // An upstream aggregation continues on members without this component, or has just stopped
+    // here.
     const bool has_lost_results =
         group.head.has_results && (table_.may_lose_targets() || group.ended_ms >= progress.sent_ms);
     if (!group.has_state || group.is_total() || group.is_own_input ||

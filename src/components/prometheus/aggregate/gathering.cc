@@ -6,11 +6,11 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Beyond these limits, parts count as they come.
+// Beyond these limits, the parts of a histogram are counted without waiting for each other.
 constexpr size_t gathered_parts_max = 1024;
 constexpr size_t held_bytes_max = 128 << 20;
 constexpr size_t bytes_per_scrape = 128;
-// A sender that fails this often gives each part a timestamp of its own.
+// After this many incomplete scrapes, the sender is assumed to timestamp each part separately.
 constexpr uint8_t failures_max = 2;
 
 }  // namespace
@@ -93,7 +93,7 @@ void Gathering::note_new_scrape(Histogram& histogram, uint32_t now_s, const Timi
                histogram.is_proven || histogram.expected_parts > 0 ? timing.stale_after_ms / 2 : 0);
   const int64_t gap_ms = (int64_t{now_s} - std::exchange(histogram.arrived_s, now_s)) * 1000;
   if (histogram.scrapes.empty()) return;
-  // A silence of the whole sender says little about single parts.
+  // A silence of the whole sender counts little, since it doesn't show that single parts are gone.
   histogram.waited_ms += std::clamp(gap_ms, int64_t{0}, timeout_ms / 3 + 1);
   if (histogram.waited_ms <= timeout_ms) return;
   release_all(histogram);
@@ -181,7 +181,7 @@ std::vector<Gathering::Pending> Gathering::review(
   return pending;
 }
 
-// A single scrape has counted nothing yet, and is the likeliest to lack parts.
+// A histogram with only one scrape isn't released: it adds nothing yet, and likely lacks parts.
 void Gathering::hurry(const std::function<bool(InputNumber)>& is_chosen) {
   for (auto& [id, histogram] : histograms_) {
     if (histogram.scrapes.size() > 1 && is_chosen(histogram.parts.front()))

@@ -14,7 +14,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// It begins at 1, and is reused.
+// Input numbers begin at 1, and are reused.
 using InputNumber = uint32_t;
 
 class Gathering {
@@ -24,9 +24,9 @@ class Gathering {
     Replica replica = 0;
     Reading sample;
   };
-  // A histogram that has samples here.
+  // A histogram with samples that are held back.
   struct Pending {
-    InputNumber input = 0;  // One of its parts.
+    InputNumber input = 0;  // One of the histogram's parts.
     int64_t oldest_ms = 0;
     uint32_t arrived_s = 0;  // When its newest scrape began to arrive.
   };
@@ -47,11 +47,11 @@ class Gathering {
   // Drops the input's samples, and waits for it no longer.
   void remove(InputNumber input);
 
-  // Returns false if the sample needn't wait. `parts_min` belongs to the input's result, and learns
-  // the size of its smallest histogram. A new one waits for as many parts.
+  // Returns false if the sample needn't wait. `parts_min` tracks the size of the smallest histogram
+  // in the input's result. A new histogram waits for that many parts.
   bool hold(InputNumber input, const Reading& sample, Replica replica, const Timing& timing,
             uint32_t& parts_min);
-  // Releases what is complete by now, and drops what the last counted sample has overtaken.
+  // Releases the scrapes that are complete, and drops those older than the last counted sample.
   std::vector<Pending> review(uint32_t now_s,
                               const std::function<int64_t(InputNumber)>& counted_until_ms);
   // Stops waiting for unknown parts of the chosen histograms, because their totals are leaving.
@@ -71,21 +71,21 @@ class Gathering {
   };
   struct Scrape {
     uint32_t arrived_s = 0;
-    std::vector<Held> samples;  // They are sorted by input.
+    std::vector<Held> samples;  // Sorted by input.
   };
   using Scrapes = std::map<std::pair<Replica, int64_t>, Scrape>;
   struct Histogram {
-    std::vector<InputNumber> parts;  // They are sorted.
+    std::vector<InputNumber> parts;  // Sorted by input number.
     Scrapes scrapes;
-    uint32_t known_from_s = 0;  // Until then, further parts may appear. It is 0 afterwards.
+    uint32_t known_from_s = 0;  // Further parts may appear until this time; 0 afterwards.
     uint32_t arrived_s = 0;
     uint32_t expected_parts = 0;
     int64_t waited_ms = 0;  // How long scrapes have kept coming since the last complete one.
-    uint8_t failures = 0;   // How often in a row that has taken too long.
-    // After too many failures, these say how many samples in a row have had which time.
+    uint8_t failures = 0;   // How many times in a row no scrape was complete in time.
+    // After too many failures: how many samples in a row had the same timestamp, and which one.
     uint32_t agreeing = 0;
     int64_t agreed_ms = never;
-    bool is_proven = false;  // Its last complete scrape had values.
+    bool is_proven = false;  // The last complete scrape had values.
   };
 
   static bool join(Histogram& histogram, InputNumber input);
@@ -97,7 +97,7 @@ class Gathering {
   void leave(Histogram& histogram, InputNumber input);
   Scrapes::iterator drop(Histogram& histogram, Scrapes::iterator scrape);
 
-  std::vector<uint64_t> ids_;  // The index is the input.
+  std::vector<uint64_t> ids_;  // Indexed by input number.
   std::unordered_map<uint64_t, Histogram> histograms_;
   std::vector<Released> released_;
   size_t held_bytes_ = 0;

@@ -32,7 +32,7 @@ std::set<uint64_t> Aggregator::leave_neighbours(std::optional<int64_t> ran_since
   return keys;
 }
 
-// A rule that a component has had before this load has other sources, and replaces nothing.
+// Only rules added by this load count. An older rule has other sources, and replaces nothing.
 std::set<uint64_t> Aggregator::new_rules(int64_t after_ms) {
   constexpr int64_t load_time_max_ms = 10'000;
   const MutexLock lock(mutex_);
@@ -47,7 +47,7 @@ std::set<uint64_t> Aggregator::new_rules(int64_t after_ms) {
 // Equal labels only mean the same series in a backend if they reach the same receivers.
 std::vector<MetricsReceiverPointer> Aggregator::outlet() {
   std::vector<MetricsReceiverPointer> next;
-  // The order of a chain may just be changing, so it can be a circle.
+  // A chain of aggregators may be a cycle while a reload changes its order.
   std::set<const Aggregator*> seen;
   for (Aggregator* link = this; link != nullptr && seen.insert(link).second;) {
     const auto kept = std::move(next);
@@ -133,7 +133,7 @@ Aggregator::Estate Aggregator::release(const std::unordered_set<uint64_t>& chose
       table_.input(number).reading = {};
     }
   });
-  closed_ms_ = 0;  // Both disks learn of it within a second.
+  closed_ms_ = 0;  // Both components then save the move within a second.
   return estate;
 }
 

@@ -12,7 +12,7 @@ uint16_t minute_of(int64_t time_ms) {
   return std::max<uint16_t>(static_cast<uint16_t>(time_ms / 60'000), 1);
 }
 
-// Queries look back five minutes, and a crash may have lost the news of one more.
+// Queries look back five minutes, and a crash may have lost the updates of one more minute.
 bool is_recent(uint16_t minute, int64_t now_ms) {
   return minute != 0 && static_cast<uint16_t>(minute_of(now_ms) - minute) <= 6;
 }
@@ -46,7 +46,7 @@ PassedSeries::Entry& PassedSeries::entry_of(const Series& series) {
 }
 
 std::string PassedSeries::save(int64_t now_ms) {
-  // Growing the text, also by the file's first line, would need its memory twice.
+  // Room for the file's header is reserved too, since a growing string needs its memory twice.
   std::string saved;
   saved.reserve((stored_.size() + entries_.size()) * sizeof(Entry) + 64);
   for (std::vector<Entry>* entries : {&stored_, &entries_}) {

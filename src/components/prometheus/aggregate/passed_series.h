@@ -1,5 +1,5 @@
-// Remembers which series have passed within the time that a query looks back, also across
-// a restart. Only these may get a staleness marker: for any other, it would create a series in the
+// Remembers which series were sent raw within the time that a query looks back, also across a
+// restart. Only these may get a staleness marker: any other marker would create a series in the
 // backend, which is billed and counts against its limits.
 #pragma once
 
@@ -25,18 +25,18 @@ class PassedSeries {
   void restore(std::string_view saved);
 
  private:
-  // This is stored as it is in memory. All three numbers have only their lowest bits.
+  // Entries are saved as they are in memory. All three numbers are truncated to their low bits.
   struct Entry {
     uint64_t hash : 40 = 0;
     uint64_t generation : 8 = 0;
-    uint64_t minute : 16 = 0;  // When it has last passed, or 0 if it has ended.
+    uint64_t minute : 16 = 0;  // When the series was last sent raw, or 0 if it has ended.
   };
 
   Entry& entry_of(const Series& series);
 
   const SeriesStore& store_;
-  std::vector<Entry> entries_;  // The index is the slot.
-  std::vector<Entry> stored_;   // They are sorted by hash, and end when their series comes.
+  std::vector<Entry> entries_;  // Indexed by the series' slot.
+  std::vector<Entry> stored_;   // Sorted by hash. An entry ends when its series comes.
   std::vector<Label> labels_;
 };
 

@@ -7,15 +7,15 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Making up for a closed interval takes this many times as long, so an input's rate is a quarter
-// too high meanwhile.
+// Late increases are spread over this many times their own duration, so an input's rate is a
+// quarter too high meanwhile.
 constexpr int64_t catch_up_factor = 4;
-// What belongs to a time that was closed even earlier is dropped.
+// Increases that are late by more than this are dropped.
 constexpr int64_t late_max_ms = 15 * 60'000;
-// Parts of whole numbers are multiples of the inverse of this, which doubles add without rounding.
+// Whole counts are split in steps of 1/1024, which doubles add without rounding.
 constexpr double parts_per_count = 1024;
-// If dividing a result's rows into intervals would copy more buckets, each row gives its increase
-// to its last interval, and the time before that gets no point.
+// If splitting a result's multi-interval windows would copy more buckets than this, each window
+// puts its increase into its last interval, and its earlier intervals get no point.
 constexpr size_t copied_buckets_max = 65'536;
 
 bool add_buckets(std::unique_ptr<Buckets>& sum, const Buckets& other) {
@@ -29,7 +29,7 @@ bool continues(const Progress& later, const Progress& earlier) {
          later.sent_ms >= earlier.sent_ms && later.sent.size() >= earlier.sent.size();
 }
 
-// Makes sure that so many more intervals fit. Otherwise the oldest give their increase to the next.
+// Makes room for more open intervals. If necessary, the oldest pass their increase to the next.
 void make_room(Progress& progress, int64_t intervals) {
   if ((progress.intervals_bound += intervals) <= windows_max) return;
   std::vector<Window>& windows = progress.windows;
@@ -59,8 +59,8 @@ size_t buckets_to_copy(const Window& row, int64_t until_ms) {
   return buckets * static_cast<size_t>(copies);
 }
 
-// A window that doesn't fit our intervals is taken over one interval at a time. `copied_buckets`
-// counts what that takes.
+// A window that isn't aligned with our intervals is merged one interval at a time. `copied_buckets`
+// counts the buckets copied for that.
 void join_window(Progress& ours, const Window& theirs, const Timing& timing,
                  size_t& copied_buckets) {
   int64_t from_ms = ours.sent_ms + 1;
@@ -148,7 +148,7 @@ Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
     if (!missed.take(share_of(closed_ms - age_ms - from_ms, missed_ms)).is_zero())
       counted = Counted::late;
     if (!missed.is_zero() && !late.add(missed)) return Counted::invalid;
-    // An empty bucket keeps the same pace as the others of its histogram.
+    // An empty bucket catches up over the same time as the other buckets of its histogram.
     late_until_ms =
         std::max(late_until_ms, closed_ms + catch_up_factor * std::max(age_ms, timing.interval_ms));
     if (span.to_ms <= closed_ms) return counted;
@@ -156,7 +156,7 @@ Counted Progress::spread(Amount increase, Span span, const Timing& timing) {
   }
   if (const int64_t reach_ms = timing.reach_ms(span.step_ms); span.to_ms - from_ms > reach_ms)
     skip_until(std::clamp(span.arrived_ms, span.to_ms - future_max_ms, span.to_ms) - reach_ms);
-  // An absurd increase spoils only one interval.
+  // An absurdly large increase goes into a single interval, so that it spoils only that one.
   if (increase.value > exact_count_max) from_ms = span.to_ms - 1;
   while (from_ms < span.to_ms) {
     const int64_t first_ms = timing.end_from(std::max(from_ms + 1, first_point_ms));
@@ -290,7 +290,7 @@ void join_totals(Progress& ours, const Progress& theirs, const Timing& timing) {
                       (have_both_sent && !continues(ours, theirs) && !continues(theirs, ours));
   if (have_both_sent && theirs.sent_ms <= ours.sent_ms) return;
   if (theirs.sent_ms != never) {
-    // Our own windows may overlap with theirs, and would then count twice.
+    // Our own windows are dropped, since they may overlap with the other node's and count twice.
     ours.windows.clear();
     ours.late = {};
     ours.sent = {};

@@ -19,7 +19,7 @@ inline constexpr int64_t time_max_ms = int64_t{1} << 50;
 inline constexpr int64_t future_max_ms = 10 * 60'000;
 // Queries see the last sample of a series for this long, unless a staleness marker follows.
 inline constexpr int64_t lookback_ms = 5 * 60'000;
-// This is the usual timeout of a scrape.
+// How long a sample may be on its way, which is the usual timeout of a scrape.
 inline constexpr int64_t transit_max_ms = 10'000;
 // With remote write 1.0, Prometheus sends types apart from the samples, at this interval.
 inline constexpr int64_t types_interval_ms = 60'000;
@@ -38,15 +38,15 @@ struct Timing {
   int64_t end_from(int64_t time_ms) const { return end_until(time_ms + interval_ms - 1); }
   // Returns how long a sample counts if its series has one every `step_ms`.
   int64_t lifetime_ms(int64_t step_ms) const { return std::max(stale_after_ms, step_ms * 5 / 2); }
-  // A sum whose gauges go raw is sent this long ahead, so that a backend has it in time.
+  // A sum whose gauges switch to raw is sent this long ahead, so that a backend has it in time.
   int64_t lead_ms() const { return std::min({interval_ms / 4, delay_max_ms / 2, int64_t{15'000}}); }
-  // Its owner has to know of them before that, so they are announced at least this long ahead.
+  // Gauges announce their switch at least this long ahead, so that the sum's owner knows in time.
   int64_t notice_ms() const { return lead_ms() + std::min(2 * lead_ms(), transit_max_ms); }
-  // Tells whether a gauge's last value lasts for that, whenever its change comes.
+  // Tells whether a gauge's last value stays valid through the notice period of any switch.
   bool has_time_for_notice(int64_t step_ms) const {
     return 2 * step_ms + notice_ms() + interval_ms < std::min(stale_after_ms, future_max_ms);
   }
-  // Returns when a gauge can change places, if that becomes known at this time.
+  // Returns when a gauge can switch between results or to raw, if that is known at `time_ms`.
   int64_t switch_after(int64_t time_ms, int64_t step_ms) const {
     return end_from(time_ms + (has_time_for_notice(step_ms) ? notice_ms() : 0));
   }
@@ -85,7 +85,7 @@ struct InputValues {
   double sum = 0;
   double min = 0;
   double max = 0;
-  std::vector<double> all = {};                  // Only for quantiles. It isn't stored.
+  std::vector<double> all = {};                  // Only needed for quantiles, and not saved.
   std::unique_ptr<Buckets> histogram = nullptr;  // The sum of gauge histograms.
 
   void add(double value);
@@ -94,31 +94,30 @@ struct InputValues {
   InputValues copy() const;
 };
 
-// An interval that is still open, or a row of them that are alike. So the silence of a source takes
-// the same memory however long it was.
+// An open interval, or a run of equal open intervals. So the silence of a source takes the same
+// memory however long it was.
 struct Window {
   int64_t first_ms() const { return end_ms - (intervals - 1) * interval_ms; }
-  // Returns the first end of its intervals from this time on, which must not be after `end_ms`.
+  // Returns the first interval end at or after `time_ms`, which must not be after `end_ms`.
   int64_t end_from(int64_t time_ms) const {
     return time_ms <= first_ms() ? first_ms() : time_ms + (end_ms - time_ms) % interval_ms;
   }
 
   int64_t end_ms = 0;  // The end of the last interval.
   int64_t intervals = 1;
-  int64_t interval_ms = 1;  // It only matters if there are several.
-  Amount increase = {};     // The intervals have equal shares of it.
-  InputValues values = {};  // They all have these.
+  int64_t interval_ms = 1;  // Only matters if the window has several intervals.
+  Amount increase = {};     // Divided equally among the intervals.
+  InputValues values = {};  // The same for all intervals.
 };
 
-// Says whether the ends of the intervals between a point and the one before it get points too.
-// Those lie on the line between the two.
+// Says whether the interval ends between a point and its predecessor get interpolated points.
 enum class Gap : uint8_t { empty, filled };
 
-// A value of the one counter of a result that has its labels.
+// A raw value of a counter that is its result's only input and has the same labels.
 struct OwnPoint {
   int64_t time_ms = 0;
   Amount amount;
-  bool is_provisional = false;  // It is the newest sample, and only needed if no other follows.
+  bool is_provisional = false;  // The newest sample, only needed if no other follows.
   Gap gap = Gap::empty;
 };
 
@@ -129,26 +128,26 @@ struct Progress {
   struct Span {
     int64_t from_ms = 0;
     int64_t to_ms = 0;
-    int64_t closed_ms = never;   // Nothing may be counted until this time, as before `sent_ms`.
-    int64_t counted_ms = never;  // What lies before this time was up to another process.
+    int64_t closed_ms = never;   // Nothing up to this time may be counted, as with `sent_ms`.
+    int64_t counted_ms = never;  // Another process was responsible before this time.
     int64_t step_ms = 0;
     int64_t arrived_ms = 0;
   };
 
   // Divides an increase among the intervals of its span.
   Counted spread(Amount increase, Span span, const Timing& timing);
-  // Notes the values of the result's own counter at the ends of the span's intervals, and on both
-  // sides of a reset. They never leave the range of the two samples, so raw ones fit in anywhere.
+  // Notes the values of a result's only counter at the span's interval ends, and on both sides of a
+  // reset. They stay between the two samples' values, so raw samples fit in anywhere.
   void trace_own(Amount before, Amount increase, Amount after, Span span, const Timing& timing);
-  // Adds the own point at this end of an interval, if it lies in a gap that is filled.
+  // Adds the counter's interpolated value at this interval end, if that lies in a filled gap.
   void pin_own_point(int64_t end_ms);
   // Returns the window whose first interval ends at `first_ms`. It may end before `last_ms`.
   Window& window_from(int64_t first_ms, int64_t last_ms, int64_t interval_ms);
   Window& window_at(int64_t end_ms) { return window_from(end_ms, end_ms, 1); }
-  // Divides the window that has intervals both until this time and after it.
+  // Splits the window that spans `time_ms` into the intervals up to that time and those after it.
   void cut_after(int64_t time_ms);
-  // Gives each interval until this time a window of its own. Rows whose buckets are too many for
-  // that shrink to their last interval instead, and earlier ones get no point.
+  // Gives each interval up to this time its own window. A window with too many buckets to copy
+  // shrinks to its last interval instead, and its earlier intervals get no point.
   void separate_until(int64_t time_ms);
   // Removes the windows until this time, and returns the sum of their increases.
   Amount take_until(int64_t time_ms);
@@ -171,9 +170,9 @@ struct Progress {
   int64_t next_ms() const { return std::max(sent_ms + 1, first_point_ms); }
 
   int64_t sent_ms = never;       // The timestamp of the last value or staleness marker.
-  int64_t left_open_ms = never;  // The last point of a gauge's failed owner. It isn't stored.
-  // While the last sample of a total is that of a stop (see Closing) or a marker, this is the
-  // timestamp before it. What was counted after that time isn't late.
+  int64_t left_open_ms = never;  // The last gauge point of a failed owner. It isn't saved.
+  // If the total's last sample was a marker or sent at a stop (see Closing), this is the timestamp
+  // before it. Increases after that time aren't late.
   int64_t before_stop_ms = never;
   // The newest sample whose increase has been counted had this time.
   int64_t newest_ms = never;
@@ -184,27 +183,27 @@ struct Progress {
   // Before this time, the inputs are only known at the ends of intervals of a former length.
   int64_t former_until_ms = 0;
   int64_t former_interval_ms = 1;
-  // When the totals were written into a record. A record that comes twice counts once by this.
+  // When the totals were written into a record. It keeps a repeated record from counting twice.
   int64_t written_ms = never;
-  bool is_open = false;       // Values were sent, and no staleness marker after them.
-  bool must_restart = false;  // It isn't known which total the backend has.
-  bool is_replaced = false;   // The records of `written_ms` were ahead of what was here.
-  bool is_copy = false;       // It comes from copies.h, and gives way to what an owner hands over.
-  bool is_own = false;        // It has the values of its one series, which has the same labels.
-  bool is_handed_over = false;  // Its former owner has told all that it had counted and sent.
+  bool is_open = false;         // Values were sent, and no staleness marker after them.
+  bool must_restart = false;    // It isn't known which total the backend has.
+  bool is_replaced = false;     // The records of `written_ms` were newer than the local state.
+  bool is_copy = false;         // The state is a backup (copies.h), which a handover replaces.
+  bool is_own = false;          // The result repeats the values of its only, equally named series.
+  bool is_handed_over = false;  // The former owner has passed on all it counted and sent.
   Amount sent;                  // The last total.
   // Increases of intervals that were already closed. They are added bit by bit until
   // `late_until_ms`, because all at once they would be a spike.
   Amount late;
   int64_t late_until_ms = 0;
-  std::vector<Window> windows;  // They are sorted by time, and don't overlap.
-  int64_t intervals_bound = 0;  // They have at most so many intervals. It spares counting them.
-  // These are sorted too. They aren't stored: the next one makes up.
+  std::vector<Window> windows;  // Sorted by time, without overlap.
+  int64_t intervals_bound = 0;  // An upper bound of the open intervals, to avoid counting.
+  // The points are sorted by time. They aren't saved, since the next point makes up for them.
   std::vector<OwnPoint> own_points;
 };
 
-// The total goes on from the side that has sent it last. If the two have different histories, the
-// backend may have either value, and any but zero could look like a jump.
+// The merged total continues from whichever node sent it last. If their histories differ, the
+// backend may have either value, and anything but a zero could look like a jump.
 void join_totals(Progress& ours, const Progress& theirs, const Timing& timing);
 
 }  // namespace alloy::prometheus::aggregate

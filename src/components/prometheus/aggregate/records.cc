@@ -23,7 +23,7 @@ enum RecordField : uint8_t {
   declared_field,
   progress_field,
   input_field,
-  // Older releases skip the following ones.
+  // Older releases skip the following fields.
   recipe_field,
   windows_field,
   zero_time_field,
@@ -45,9 +45,9 @@ enum RecordField : uint8_t {
   own_field,
   results_field,
   type_due_field,
-  parting_field,  // It holds the fields of a whole record.
-  // It gives the time of the first point, and how many intervals each window has. Older releases
-  // take a row for its last interval, so `windows_field` tells them to send no point before that.
+  parting_field,  // Wraps the fields of a whole record.
+  // This field has the time of the first point, and each window's number of intervals. Older
+  // releases only see a window's last interval, so `windows_field` tells them to skip earlier ones.
   rows_field,
 };
 
@@ -114,8 +114,8 @@ int64_t read_time(ProtobufReader& in) {
   return time_ms == never ? never : std::clamp(time_ms, int64_t{0}, time_max_ms);
 }
 
-// What hasn't been sent is one amount here, as older releases need it. It belongs to the time of
-// writing, unless the windows follow.
+// All unsent increases are one amount here, as older releases need it. The amount belongs to the
+// time of writing, unless the windows follow.
 bool read_progress(std::string_view bytes, Record& record) {
   ProtobufReader in(bytes);
   Progress& progress = record.progress.emplace();
@@ -368,7 +368,7 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
     append_double(field_, window.values.min);
     append_double(field_, window.values.max);
   }
-  // Without them, the record still has the sum of their increases, and fits into a message.
+  // Oversized windows are left out. The record still has their total, and fits into a message.
   constexpr size_t windows_bytes_max = 4 << 20;
   if (field_.size() > windows_bytes_max) return;
   protobuf::append_bytes_field(record_, windows_field, field_);

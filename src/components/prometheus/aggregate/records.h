@@ -1,6 +1,6 @@
-// The one format of the state on disk and of the messages in a cluster: a row of records, each a
-// protobuf message behind its size. A record belongs to one result. It contains either samples
-// that are still to be counted, or the result's totals and what they have counted.
+// The format of both the state on disk and the messages in a cluster: a sequence of records, each a
+// length-prefixed protobuf message. A record belongs to one result. It contains either samples that
+// are still to be counted, or the result's totals and what they have counted.
 #pragma once
 
 #include <cmath>
@@ -17,30 +17,30 @@ namespace alloy::prometheus::aggregate {
 // The newest sample of a matched series, or a sample that is still to be counted.
 struct Reading {
   static constexpr uint32_t step_max_ms = (1U << 28) - 1;
-  // This marker says that a series and all other parts of its histogram were sent in another way.
+  // Returns a marker that says that a series and the rest of its histogram were routed elsewhere.
   static Reading end_of_whole(int64_t time_ms) {
     return {.time_ms = time_ms, .value = stale_marker(), .is_first = true, .is_start = true};
   }
 
-  // Tells whether a sample to be counted is of a gauge that comes from another result. It is dated
-  // ahead, to the time at which it leaves that one.
+  // Tells whether the sample is of a gauge that moves here from another result. Such a sample is
+  // dated ahead, to the time at which the gauge leaves that result.
   bool is_moved() const { return is_start && !is_first && !std::isnan(value); }
 
   int64_t time_ms = never;
   double value = 0;
-  uint32_t arrived_s = 0;  // When it arrived, in seconds since 1970. 0: to be forgotten.
+  uint32_t arrived_s = 0;  // Arrival time in Unix seconds. 0 lets the input be forgotten.
   // The usual time between two samples, or 0 if that isn't known.
   uint32_t step_ms : 28 = 0;
-  // A staleness marker came after the value. In a marker, it says that a gauge is sent raw from
-  // that time on, and that this was known Timing::notice_ms() before.
+  // A staleness marker came after the value. On a marker, the flag says that the gauge is sent raw
+  // from that time on, and that this was known Timing::notice_ms() before.
   bool has_ended : 1 = false;
-  // No real sample came before it. A sample to be counted is then the zero at a start time.
+  // No real sample came before this reading. On an incoming sample, it marks a start-time zero.
   bool is_first : 1 = false;
-  // It is the zero at a start time. In a sample to be counted, it then counts only for a new
-  // series. In a staleness marker, it says that the series is sent in another way from now on,
-  // and in a gauge that has ended, that it is sent raw.
+  // Marks the zero at a start time. An incoming one counts only for a new series. On a staleness
+  // marker, the flag says that the series is routed elsewhere from now on. On a gauge that has
+  // ended, it says that the gauge is sent raw.
   bool is_start : 1 = false;
-  bool is_scraped : 1 = false;  // It has the time of a scrape, whose interval is the step.
+  bool is_scraped : 1 = false;  // The timestamp is a scrape's, and the step its interval.
 };
 
 // A hash of the value of `replica_label`, or 0 for a series without it.
@@ -49,20 +49,20 @@ using Replica = uint32_t;
 struct RecordHead {
   uint64_t owner_key = 0;  // Decides which node of a cluster owns the result.
   uint64_t rule_key = 0;
-  Kind declared = Kind::unknown;  // What the metadata says.
-  bool is_shared = false;         // It has series of targets that the nodes share.
-  bool has_results = false;       // Some of its series come from another aggregation.
+  Kind declared = Kind::unknown;  // The type according to the metadata.
+  bool is_shared = false;         // The result has series of targets that the nodes share.
+  bool has_results = false;       // Some inputs come from another aggregation.
   bool is_recalled = false;       // The type was declared only for other results of its name.
-  uint32_t type_due_s = 0;  // If its samples may precede their type, this is when that is due.
+  uint32_t type_due_s = 0;        // When the type is due, if samples may arrive before it.
 };
 
-// A counter that has been silent for too long. If it returns, its value isn't news.
+// A counter that was forgotten after a long silence. If it returns, its value is no increase.
 struct Forgotten {
   uint64_t id = 0;
   uint64_t owner_key = 0;
   double value = 0;
-  // If this is set, it stands for no counter, but for all forgotten series of the results with this
-  // key. A replica has delivered them until this time.
+  // If set, the entry stands for all forgotten series of the results with this owner key, not for
+  // one counter. A replica has delivered those series up to this time.
   int64_t delivered_ms = 0;
 };
 
@@ -75,16 +75,16 @@ struct Record {
   };
 
   RecordHead head;
-  std::vector<Label> labels;         // The text belongs to the encoded record.
-  std::string_view recipe;           // The same. Older releases don't send it.
+  std::vector<Label> labels;         // The texts are views into the encoded record.
+  std::string_view recipe;           // A view into the record. Older releases don't send it.
   std::optional<Progress> progress;  // Missing if the inputs are still to be counted.
   std::vector<Input> inputs;
   int64_t interval_ms = 0;             // The windows have this length. Older releases leave it 0.
-  int64_t mixed_ms = 0;                // When a member may last have sent its series raw.
-  std::optional<Forgotten> forgotten;  // Such a record has nothing else.
+  int64_t mixed_ms = 0;                // When a member may last have sent the result's series raw.
+  std::optional<Forgotten> forgotten;  // If set, the record has nothing else.
   Replica replica = 0;                 // The sender of the samples.
-  bool is_contested = false;  // A series with the labels of the result passes on the other node.
-  // The counter is in another result from this sample on. It may never have been in this one.
+  bool is_contested = false;  // The other node sends a raw series with the result's labels.
+  // The counter moves to another result with this sample. It may never have been in this result.
   bool is_parting = false;
 };
 
@@ -98,10 +98,10 @@ class RecordWriter {
   void add_windows(const Progress& progress, int64_t interval_ms, int64_t mixed_ms);
   void add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
                  Replica replica = 0);
-  // It belongs to the last input.
+  // The id belongs to the input that was added last.
   void add_gathering_id(uint64_t id);
   void add_contest();
-  // Comes last. Older releases see a record without samples.
+  // Must be the last call before end(). Older releases see a record without samples.
   void mark_as_parting(uint64_t owner_key);
   void begin(const Forgotten& counter);
   size_t size() const { return record_.size(); }
@@ -113,11 +113,11 @@ class RecordWriter {
   std::string field_;
 };
 
-// Takes and returns one record with its size.
+// Returns the record marked as a backup copy. Argument and result include the size prefix.
 std::string marked_as_copy(std::string_view record);
 
-// Takes well-formed records of samples. Those of one series and sender change places until they are
-// in order, and all others stay where they are.
+// Sorts the samples of each series and sender among their own positions in valid records. The order
+// between different series doesn't change.
 std::string with_series_in_order(std::string_view samples);
 
 // Calls `visit` for each record, and for its bytes including the size. The record is reused. Fails

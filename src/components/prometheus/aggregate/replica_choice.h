@@ -14,8 +14,8 @@ class ReplicaChoice {
 
   // `last` is the newest sample of the series that has counted.
   Verdict judge(Replica sender, const Reading& sample, const Reading& last, const Timing& timing);
-  // Judges a sample of a gauge that is dated ahead. Each value counts, and the last sender's
-  // marker.
+  // Judges a sample of a gauge that is dated ahead. All values count, but only the marker of the
+  // last sender does.
   bool counts_before_move(Replica sender, const Reading& sample);
   bool has_ended_before_move() const { return has_ended_before_move_; }
   bool is_made() const { return chosen_ != 0; }
@@ -28,7 +28,7 @@ class ReplicaChoice {
 
  private:
   Replica chosen_ = 0;
-  bool has_resigned_ = false;  // It has sent a staleness marker, while another sender went on.
+  bool has_resigned_ = false;  // The chosen sender sent a marker while another went on.
   bool has_ended_before_move_ = false;
   int64_t ended_ms_ = never;  // The time of the staleness marker that has counted.
   int64_t marker_ms_ = never;

@@ -118,7 +118,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   Progress& progress = group.progress;
   const int64_t sent_before_ms = progress.sent_ms;
   add_intervals(subject, closing);
-  // The result has waited for its silent series. No query would see an increase across that gap.
+  // Adds points across the wait for silent series, since no query sees an increase over such a gap.
   if (closing.makes_up && closing.last_ms != never && progress.is_open) {
     const Timing& timing = subject.table.timing();
     const int64_t step_ms = timing.end_from(filling_step_min_ms);
@@ -177,7 +177,7 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
     progress.cut_after(progress.late_until_ms - 1);
     progress.cut_after(progress.late_until_ms + timing.interval_ms - 1);
   }
-  // Departures come between the points, and after a change of `interval` only some ends have one.
+  // Intervals are separated where gauges may leave between points, or where `interval` has changed.
   progress.separate_until(subject.table.may_go_raw(subject.group) ? closing.until_ms
                                                                   : progress.former_until_ms);
   // An interval without a point hands its increase to the next one. That is no spike, because the
@@ -204,7 +204,7 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
     progress.sent_ms = std::max(progress.sent_ms, timing.end_until(closing.until_ms));
 }
 
-// While all series of a sum count in other results, its last point mustn't count beside them.
+// While all series of a sum count in other results, the sum is ended so that none counts twice.
 void Results::end_vacant_gauge(Subject& subject, const Closing& closing, int64_t before_ms) {
   Group& group = subject.group;
   if (group.is_total() || !group.progress.is_open || group.form != Group::Form::number) return;
@@ -283,15 +283,15 @@ void Results::add_own_points(Group& group, int64_t until_ms, const SeriesRef* se
     if (std::exchange(has_added, true) && point->gap == Gap::filled) fill_gap();
     group.last_values[static_cast<size_t>(series - group.outputs.data())] = own.size();
   }
-  // The line to the next point needs its beginning.
+  // Interpolating up to the next point needs the point before it, so that one is kept.
   if (point != progress.own_points.begin() && point != progress.own_points.end() &&
       point->gap == Gap::filled)
     --point;
   progress.own_points.erase(progress.own_points.begin(), point);
 }
 
-// A total begins with a zero where counting began. It begins again, which queries take for a reset,
-// when it can't show the increase as exactly as the inputs do.
+// A total begins with a zero where counting began. It restarts at zero, which queries take for a
+// reset, when it can't show the increase as exactly as the inputs do.
 void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
                         const SeriesRef* series) {
   Progress& progress = subject.group.progress;
@@ -326,7 +326,7 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
       (is_native ? !total.histogram || is_worse_than(*total.histogram, *increase.histogram)
                  : is_too_large(total.value, increase.value));
   if (is_new || restarts) {
-    // The zero can't stand before a marker, so what was counted until then is late after all.
+    // The zero can't be dated before a marker, so increases up to the marker count as late.
     if (since_ms < progress.sent_ms) {
       progress.before_stop_ms = never;
       progress.spread(increase.take(share_of(progress.sent_ms - since_ms, time_ms - since_ms)),
@@ -362,7 +362,7 @@ void Results::fill_gap() {
   const auto last =
       std::find_if(part.points.rbegin() + 1, part.points.rend(),
                    [&](const Point& earlier) { return earlier.series == point.series; });
-  // No line leads across a reset.
+  // No points are interpolated across a reset.
   if (last == part.points.rend() || last->zero_ms != point.zero_ms ||
       (last->histogram == nullptr) != (point.histogram == nullptr))
     return;
@@ -372,7 +372,7 @@ void Results::fill_gap() {
   part.filled += point.filled;
 }
 
-// The points stay in their places, because others refer to them by their distance.
+// Removed points stay in the list, because other points refer to them by their distance.
 size_t Results::remove(const std::function<bool(const Series&)>& is_chosen) {
   size_t removed = 0;
   for (Part& part : parts_) {
@@ -385,7 +385,7 @@ size_t Results::remove(const std::function<bool(const Series&)>& is_chosen) {
   return removed;
 }
 
-// Collects points, and passes them on early when the histograms that it has made are many.
+// Collects points into a batch, and passes it on early if it has created many histograms.
 class Results::Batcher {
  public:
   Batcher(DeclaredTypes& types, const std::function<void(const Batch&)>& visit)
@@ -405,7 +405,7 @@ class Results::Batcher {
     std::optional<Amount> total = amount_of(from);
     const std::optional<Amount> last = amount_of(to);
     if (!total || !last) return;
-    // The two ends of a gauge are the same, and may be infinite.
+    // For a gauge, both ends of the gap have the same value, which may be infinite.
     const bool is_level =
         to.histogram != nullptr ? *to.histogram == *from.histogram : !(to.value > from.value);
     Amount rest = is_level ? Amount() : last->since(*total);

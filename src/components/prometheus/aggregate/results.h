@@ -14,7 +14,7 @@ namespace alloy::prometheus::aggregate {
 // are in the order of their times. Those that fill a gap are only made while they are sent.
 class Results {
  public:
-  // It is about as large as a scrape, and has each of its classic histograms whole.
+  // A batch is about as large as a scrape, and never splits a classic histogram.
   struct Batch {
     std::vector<Sample> samples;
     std::vector<HistogramSample> histograms;
@@ -32,18 +32,18 @@ class Results {
 
  private:
   struct Point {
-    const Series* series = nullptr;  // It is null if the point has been removed.
+    const Series* series = nullptr;  // Null if the point has been removed.
     int64_t time_ms = 0;
     double value = 0;
     const NativeHistogram* histogram = nullptr;
     int64_t zero_ms = never;  // Only a total has a start time.
-    uint32_t filled = 0;      // So many points lie between it and the last one of its series,
-    uint32_t distance = 0;    // which stands so many places before it.
+    uint32_t filled = 0;      // The number of interpolated points before this one.
+    uint32_t distance = 0;    // How far back in the list the series' previous point is.
   };
-  // The points of whole families.
+  // A set of points that never splits the parts of a classic histogram.
   struct Part {
     std::vector<Point> points;
-    size_t filled = 0;  // The sum of its points' numbers.
+    size_t filled = 0;  // The sum of `filled` over all points.
     DeclaredTypes types;
   };
   class Batcher;
@@ -52,9 +52,9 @@ class Results {
   struct Subject {
     Table& table;
     Group& group;
-    std::span<const InputNumber> inputs;  // They belong to Table::for_each_group().
+    std::span<const InputNumber> inputs;  // Owned by Table::for_each_group().
     std::vector<InputNumber> live = {};   // The inputs that have neither ended nor become idle.
-    std::optional<Buckets> layout = {};   // The finest one that its present histograms share.
+    std::optional<Buckets> layout = {};   // The finest layout that the live histograms share.
   };
 
   void end_family(const SeriesStore& store);

@@ -21,7 +21,7 @@ CheckedFile types_file(const std::string& folder) { return {folder + "/types", "
 CheckedFile passed_file(const std::string& folder) { return {folder + "/passed", "passed 1"}; }
 std::string mark_path(const std::string& folder) { return folder + "/shared"; }
 
-// No copy of a file has its time of change.
+// Identifies the run by the boot id and a file's ctime, which no copy of the file preserves.
 std::string run_identity(const std::string& folder) {
   struct stat status{};
   ::stat((folder + "/run").c_str(), &status);
@@ -29,7 +29,7 @@ std::string run_identity(const std::string& folder) {
                      read_file("/proc/sys/kernel/random/boot_id").value_or(""));
 }
 
-// A volume that is mounted again keeps this, also if its files get another owner. A copy doesn't.
+// A file's birth time survives remounting the volume and a change of owner, but not copying.
 std::string birth_of_totals(const std::string& folder) {
   const auto file = inspect(totals_file(folder).path);
   return file && file->is_birth_known ? std::to_string(file->born_ns) : "";
@@ -68,7 +68,7 @@ Result<> write_state(const std::string& folder, std::string records, Moment mome
   std::filesystem::remove(mark_path(folder), ignored);
   const bool goes_on = moment == Moment::running && !records.empty();
   const std::string path = folder + "/run_identity";
-  // After a crash in between, the new totals mustn't look like a copy.
+  // If the program crashes during this write, the new totals must not look like a copied file.
   if (!std::filesystem::exists(path, ignored))
     std::filesystem::resize_file(folder + "/run", 0, ignored);
   TRY(totals_file(folder).write(std::move(records)));

@@ -18,14 +18,14 @@ namespace alloy::prometheus::aggregate {
 Result<std::string> read_state(const std::string& folder, Duration age_max = 5min,
                                uint64_t bytes_max = UINT64_MAX);
 
-// Replaces the file in one step. If that fails, the former file is removed: totals that begin again
-// are harmless to queries, but totals from an older state would be counted twice.
-// No state is read from a copy, and one that isn't the last of its run only before a reboot.
-// After a loss of power or in a backup, it may be older than what the backend has, and a total that
-// falls to anything but zero looks like an increase of its whole value.
+// Replaces the file atomically. If that fails, the old file is removed: totals that restart are
+// harmless to queries, but outdated totals would be counted twice. A copied file is never read, and
+// a state that wasn't written at a stop is only read until a reboot. After a power loss or in a
+// backup, it may be older than what the backend has, and a total that falls to anything but zero
+// looks like an increase of its whole value.
 enum class Moment : uint8_t { running, stop };
 Result<> write_state(const std::string& folder, std::string records, Moment moment);
-// Tells whether the last state wasn't written at a stop. Ask it before read_state().
+// Tells whether the last run ended without saving its state at a stop. Call it before read_state().
 bool has_crashed_since_state(const std::string& folder);
 
 // Replaces the totals by a mark that other nodes may go on with the results. write_state() removes
@@ -33,8 +33,8 @@ bool has_crashed_since_state(const std::string& folder);
 Result<> mark_state_shared(const std::string& folder);
 bool is_state_shared(const std::string& folder);
 
-// A run that has stopped in order notes its memory limit, under which its totals evidently fit.
-// Only the next start learns it, so that they can't end every start. Others get 0.
+// An orderly stop saves the memory limit, under which the totals evidently fit. Only the next start
+// gets it and later ones get 0, so that oversized totals can't crash every start.
 Result<> write_proven_limit(const std::string& folder, uint64_t limit);
 uint64_t take_proven_limit(const std::string& folder);
 
@@ -56,7 +56,7 @@ Result<> write_settled_rules(const std::string& folder, std::string_view key);
 std::string read_passed_series(const std::string& folder);
 Result<> write_passed_series(const std::string& folder, std::string saved);
 
-// See Table::misleading_names(). They are empty if the file is damaged.
+// See Table::misleading_names(). The set is empty if the file is damaged.
 std::set<uint64_t> read_misleading_names(const std::string& folder);
 Result<> write_misleading_names(const std::string& folder, const std::set<uint64_t>& names);
 

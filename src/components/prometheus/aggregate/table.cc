@@ -93,8 +93,8 @@ void Table::set_rules(std::vector<RulePointer> rules) {
   }
 }
 
-// Without the rule, nothing may come that ends the sum which a failed owner has left open.
-// A series with the labels of the sum goes on raw, so a marker would be out of order.
+// Ends a sum that a failed owner has left open, since without its rule no sample may come to end
+// it. If a raw series continues under the sum's labels, a marker would be out of order.
 void Table::end_if_abandoned(Group& group) {
   Progress& progress = group.progress;
   if (progress.left_open_ms == never || progress.sent_ms != never || group.is_own_input ||
@@ -193,7 +193,7 @@ void Table::offer_rule(Group& group, const Record& record) {
   RulePointer rule = rules_.with_key(key);
   if (!rule && group.rule && rules_.with_key(group.rule->key)) return;
   if (!rule) {
-    // Each output has all labels, so a small record could ask for very much.
+    // Each output repeats all labels, so a small record could demand a lot of memory.
     constexpr size_t output_label_bytes_max = 64 << 10;
     constexpr size_t bytes_per_label = 32;
     const size_t bytes = bytes_of_labels(*store_, *group.result, bytes_per_label);
@@ -248,20 +248,20 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   if (theirs.is_copy && !needs_copy(group, theirs)) {
     if (!group.is_total() && theirs.is_open && !theirs.is_own)
       group.progress.left_open_ms = theirs.sent_ms;
-    if (group.is_here) end_if_abandoned(group);  // Until then, its owner may still hand it over.
+    if (group.is_here) end_if_abandoned(group);  // Until then, its owner may hand it over.
     return true;
   }
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
     group.progress = {};
   group.has_state = true;
   group.lost_markers = {.adopted_s = theirs.is_copy ? static_cast<uint32_t>(now_ms / 1000) : 0};
-  // The other total goes on from its own readings, also where ours are newer.
+  // An adopted total continues from the readings that come with it, even where ours are newer.
   const bool is_further_record = theirs.written_ms == group.progress.written_ms;
   group.progress.is_replaced = is_further_record ? group.progress.is_replaced && !group.is_here
                                                  : theirs.sent_ms > group.progress.sent_ms;
   join_totals(group.progress, theirs, timing_);
   if (!theirs.is_copy) group.progress.is_handed_over = true;
-  // Its series may all have left, so that only the total tells what it is.
+  // The result's series may all have left, so that only the total shows that it is a histogram.
   if (theirs.sent.histogram) group.take_form_of(*theirs.sent.histogram);
   group.progress.is_copy = theirs.is_copy && !group.is_here;
   // A backend refuses points from long ago, and the rest of their request with them.
@@ -347,7 +347,7 @@ void Table::give_up(const OwnerTest& is_chosen) {
   for_each_group([&](Group& group, std::span<const InputNumber> inputs) {
     if (!is_chosen(group.head.owner_key)) return;
     end_if_abandoned(group);
-    // The inputs stay without values. Those of this node's targets still lead to their group.
+    // The inputs lose their values but stay, so that this node's targets still map to their group.
     for (const InputNumber number : inputs) {
       inputs_[number].reading = {.arrived_s = inputs_[number].reading.arrived_s};
       keep_histogram(number, nullptr);
@@ -401,7 +401,7 @@ void Table::forget_idle(uint32_t now_s, Room room) {
     if (!group.result || group.inputs > 0 || progress.is_open || has_unsent) continue;
     if (room == Room::enough && progress.left_open_ms > int64_t{now_s} * 1000 - lookback_ms)
       continue;
-    // A slow scrape could otherwise begin it again before its marker, which backends refuse.
+    // A group is kept a while after its marker, or a slow scrape could restart it out of order.
     if (room == Room::enough && progress.sent_ms > int64_t{now_s} * 1000 - timing_.delay_max_ms)
       continue;
     note_delivered(group, progress.sent_ms, now_s);

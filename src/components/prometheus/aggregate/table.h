@@ -18,7 +18,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// It begins at 1, and is reused.
+// Group numbers begin at 1, and are reused.
 using GroupNumber = uint32_t;
 
 // The longest time between two samples that is taken for a series' usual step.
@@ -37,7 +37,7 @@ struct Input {
 
   uint64_t id = 0;
   Reading reading;
-  int64_t scraped_ms = never;  // The time of the last scrape or push that brought it here.
+  int64_t scraped_ms = never;  // The time of the series' last scrape or push here.
   GroupNumber group = 0;       // 0 means that this entry is free.
   uint32_t slot = no_slot;     // The slot of the Series that last brought a sample here.
 };
@@ -51,7 +51,7 @@ struct LostMarkers {
   }
 
   uint32_t adopted_s = 0;  // When the saved state was taken over, or 0 if it lacks no markers.
-  // The arrival and the timestamp of the first sample since then.
+  // The arrival time and the timestamp of the first sample after the state was adopted.
   uint32_t resumed_s = 0;
   int64_t resumed_ms = never;
 };
@@ -78,15 +78,15 @@ struct Group {
   void expect_type(uint32_t due_s) {
     if (due_s != 0 && (head.type_due_s == 0 || due_s < head.type_due_s)) head.type_due_s = due_s;
   }
-  // Tells whether its sum is a total of increases.
+  // Tells whether the result sums up increases, as for counters, rather than last values.
   bool is_total() const {
     return form == Form::number ? kind() == Kind::counter : form == Form::histogram;
   }
-  // Tells whether its only series has the same labels, or had them before it was forgotten.
+  // Tells whether the result's only series has the result's labels, or had before it was forgotten.
   bool is_unchanged() const {
     return !has_replicas && (inputs == 0 ? progress.is_own : inputs == 1 && is_own_input);
   }
-  // A total that has begun at zero can't get to the values of its series without a spike.
+  // A total that has begun at zero can't switch to the raw values of its series without a spike.
   bool has_own_values() const {
     return is_unchanged() && (progress.is_own || progress.sent_ms == never);
   }
@@ -94,7 +94,7 @@ struct Group {
     return is_own_input && is_total() && !has_replicas && !has_own_values() && rule &&
            rule->keeps_name;
   }
-  // Its series are results of another aggregation, which move among the nodes as targets do.
+  // The inputs are gauge results of another aggregation, which move among the nodes as targets do.
   bool is_chained_gauge() const { return head.has_results && !is_total(); }
   int64_t step_of(const Reading& reading) const {
     return reading.step_ms != 0 ? reading.step_ms : step_ms;
@@ -105,9 +105,9 @@ struct Group {
 
   SeriesRef result;     // Null if this entry is free.
   uint64_t hash = 0;    // The stable hash of the result's labels.
-  uint64_t own_id = 0;  // An input with these very labels has this id.
+  uint64_t own_id = 0;  // The id of an input with exactly the result's labels.
   RecordHead head;
-  // It may be a former rule or that of another node. It is null if the rule isn't known.
+  // The rule may be a former one or that of another node. It is null if it isn't known.
   RulePointer rule;
   std::vector<SeriesRef> outputs;   // One for each output of the rule.
   std::vector<double> last_values;  // What each output has last sent, or NaN.
@@ -115,22 +115,22 @@ struct Group {
   Form form = Form::number;
   bool is_here = true;           // This node counts the samples and sends the result.
   bool has_state = false;        // This node has counted or adopted something.
-  bool is_part = false;          // It may be a part of a classic histogram.
-  bool is_rule_matched = false;  // A series has led here by `rule` since the rules changed.
-  bool asks_type = false;  // The next sample looks whether its sender has named a type by now.
+  bool is_part = false;          // The result may be a part of a classic histogram.
+  bool is_rule_matched = false;  // `rule` has matched a series since the rules changed.
+  bool asks_type = false;        // The next sample checks whether a type has been declared by now.
   bool has_replicas = false;
   bool is_own_input = false;     // A matched series has the labels of the result.
-  bool is_inherited = false;     // It has come from another component.
-  bool has_lost_owner = false;   // Its former owner has failed, and with it some of its samples.
+  bool is_inherited = false;     // The result has come from another component.
+  bool has_lost_owner = false;   // The former owner has failed, and some samples were lost.
   bool has_had_backlog = false;  // A pushed sample has come late, soon after a reload or a start.
-  // While senders disagree about the type, these say when each side was last heard.
-  // Otherwise the second is 0.
+  // While senders disagree about the type, these are the last times that one agreed and disagreed.
+  // Without a disagreement, `disputed_s` is 0.
   uint32_t agreed_s = 0;
   uint32_t disputed_s = 0;
   uint32_t first_arrived_s = 0;  // When its first samples came, as far as this node has seen.
   uint32_t inputs = 0;
   uint32_t parts_min = 0;  // See Gathering::hold().
-  uint32_t step_ms = 0;    // The longest step of its inputs at the last look.
+  uint32_t step_ms = 0;    // The inputs' longest sample interval at the last check.
   // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
   uint32_t rises = 0;
   uint32_t falls = 0;
@@ -138,8 +138,8 @@ struct Group {
   uint32_t restarts = 0;     // How often the total had to begin at zero again.
   int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
   uint32_t arrived_s = 0;    // When its last sample came.
-  // After the last outage of all its inputs, these say when the first one came back, and the time
-  // of the newest sample before it.
+  // After the last outage of all inputs: when the first input came back, and the timestamp of the
+  // newest sample before the outage.
   uint32_t returned_s = 0;
   int64_t outage_ms = never;
   Progress progress;
@@ -164,7 +164,7 @@ class Table {
   const RuleIndex& rules() const { return rules_; }
   void set_timing(const Timing& timing, int64_t now_ms);
   const Timing& timing() const { return timing_; }
-  // Decides from now on which groups are here.
+  // Sets the test that decides which groups this node owns from now on.
   void place_groups(OwnerTest is_here, int64_t now_ms);
   bool is_in_cluster() const { return placed_ms_ != 0; }
   // Gives all outputs the label `alloy_node`, or removes it if the name is empty.
@@ -174,16 +174,17 @@ class Table {
   InputNumber add_input(uint64_t id, GroupNumber group, uint32_t now_s);
   // Returns null if there is no such result.
   Group* find_group(std::span<const Label> result);
-  // It reads all labels, so the inputs of a record share one call.
+  // The lookup reads all labels, so the inputs of a record share one call.
   GroupNumber find_or_add_group(std::span<const Label> result);
   // Notes that a series has led to the group by this rule. Totals go on when their rule is edited.
   // Returns false if other series lead there by a rule with other outputs or another type.
   bool match_rule(Group& group, const RulePointer& rule);
-  // The same for the rule of a record, which this node needn't have.
+  // Like match_rule(), for the rule of another node's record, which this node needn't have.
   void offer_rule(Group& group, const Record& record);
-  // Takes the type that a sender names. It replaces another only when nobody names that any more.
+  // Notes the type that a sender declares. It replaces another type only once no sender declares
+  // that.
   void declare(Group& group, Kind told, int64_t now_ms);
-  // The same for the type in another node's sample.
+  // Like declare(), for the type in another node's sample.
   void offer_type(Group& group, const RecordHead& head, int64_t now_ms);
   bool may_get_type(const Group& group, int64_t now_ms) const {
     return group.is_guessed() &&
@@ -196,7 +197,7 @@ class Table {
   // Counts a sample. `histogram` is null for a float or a staleness marker.
   Counted count(InputNumber number, const Reading& sample, const Buckets* histogram,
                 Replica replica);
-  // Precedes the sample of a series whose target may have been on another node. Nodes that share
+  // Call it before counting a sample whose target may have been on another node. Nodes that share
   // the component agree on the writer instead.
   void restart_if_moved(InputNumber number, const Reading& sample) {
     if (placed_ms_ == 0) restart_if_silent(number, sample);
@@ -213,18 +214,18 @@ class Table {
   void end_gauge_if_overdue(InputNumber number, uint32_t now_s);
   // Ends a gauge just before another member scrapes it, and no later than `latest_ms`.
   void end_at_next_scrape(InputNumber number, int64_t latest_ms);
-  // Returns a point of the group's sum for each earlier time at which gauges may have gone raw, and
-  // notes them as sent. `staying` has the gauges that are left at `until_ms`.
+  // Returns a point of the group's sum for each earlier time at which gauges may have switched to
+  // raw, and notes them as sent. `staying` has the gauges that are left at `until_ms`.
   std::vector<Sample> take_departures(Group& group, std::span<const InputNumber> inputs,
                                       int64_t until_ms, const InputValues& staying);
   Gathering& gathering() { return gathering_; }
-  // Counts what the gathering has released.
+  // Counts the held-back histogram samples that Gathering has released.
   void count_released();
-  // Returns how many of those samples have had each outcome other than `yes`, once.
+  // Returns and resets the number of released samples for each outcome other than `yes`.
   std::map<Counted, size_t> take_outcomes() { return std::exchange(outcomes_, {}); }
-  // Counts what has been gathered for the chosen groups, as far as it is complete.
+  // Counts the held-back histogram samples of the chosen groups, as far as they are complete.
   void finish_gathering(const OwnerTest& is_chosen);
-  // Another process may have sent the same results until then, so new ones begin no earlier.
+  // Another process may have sent the same results up to this time, so new ones begin no earlier.
   int64_t first_time() const { return first_time_ms_; }
   // Returns the time until which an unknown predecessor may have sent this result.
   int64_t first_time_of(const Progress& progress) const {
@@ -234,10 +235,10 @@ class Table {
   void set_first_time(int64_t time_ms) { first_time_ms_ = time_ms; }
   bool is_singleton() const { return is_singleton_; }
   void set_singleton(bool is_singleton) { is_singleton_ = is_singleton; }
-  // A singleton's predecessor has ended all sums of gauges. Those of the first round of scrapes
-  // begin together with the last of them, or a query would add up only some.
+  // A singleton's predecessor has ended all sums of gauges. The sums from the first round of
+  // scrapes all begin with the last of them, or a query would add up only some.
   int64_t common_begin() const { return common_begin_ms_; }
-  // The groups of a scrape lie all over the memory. These load what count() will need.
+  // The groups of a scrape are scattered in memory, so this prefetches what count() will need.
   void prefetch_group(InputNumber number) const {
     prefetch(&groups_[inputs_[number].group], sizeof(Group));
   }
@@ -245,7 +246,7 @@ class Table {
     const std::vector<Window>& windows = groups_[inputs_[number].group].progress.windows;
     prefetch(windows.data(), std::min(windows.size(), size_t{3}) * sizeof(Window));
   }
-  // The inputs of a group are as far apart.
+  // The inputs of a group are scattered in memory too.
   void prefetch_inputs(std::span<const InputNumber> numbers) const {
     for (const InputNumber number : numbers) prefetch(&inputs_[number], sizeof(Input));
   }
@@ -262,7 +263,7 @@ class Table {
   void write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out);
   // Forgets the state of the chosen groups, which another node now has.
   void give_up(const OwnerTest& is_chosen);
-  // Takes a time in which the program didn't run out of the age of all inputs.
+  // Subtracts a pause of the program from the age of all inputs.
   void postpone(uint32_t pause_s, uint32_t now_s);
   // Gives each target a whole scrape interval from now on before it is overdue.
   void begin_round(int64_t now_ms, int64_t step_ms = 0);
@@ -274,7 +275,7 @@ class Table {
   void expect_replicas(bool expects) { expects_replicas_ = expects; }
   void clear() { *this = Table(*store_, 0); }
 
-  // The parts of a classic histogram come one after another.
+  // Visits all groups, with the parts of a classic histogram one after another.
   void for_each_group(const std::function<void(Group&, std::span<const InputNumber>)>& visit);
   // Returns the outputs that have ended because their rule was edited, once.
   std::vector<EndedOutput> take_ended() { return std::exchange(ended_, {}); }
@@ -309,7 +310,7 @@ class Table {
   }
   void note_reloaded_rules(int64_t now_ms) { reloaded_ms_ = now_ms; }
   int64_t mixed_until() const { return mixed_ms_; }
-  // Other nodes that count by themselves may get shared targets until this time.
+  // Until this time, shared targets may move to nodes that aggregate on their own.
   void set_shared_until(int64_t time_ms) { mixed_ms_ = time_ms; }
 
   // Tells whether a sample took much longer than `max_delay` to arrive, by no fault of this node.
@@ -321,31 +322,31 @@ class Table {
   const SeriesStore& store() const { return *store_; }
   Input& input(InputNumber number) { return inputs_[number]; }
   Group& group_of(InputNumber number) { return groups_[inputs_[number].group]; }
-  // These include free entries. The index is the number.
+  // These lists are indexed by input or group number, and include free entries.
   std::span<const Input> inputs() const { return inputs_; }
   std::span<Group> groups() { return groups_; }
   // Returns the input's last native histogram, or null if its last sample was a float.
   const Buckets* histogram_of(InputNumber number) const;
   size_t inputs_count() const { return input_ids_.size(); }
   size_t groups_count() const { return group_ids_.size(); }
-  size_t label_bytes() const { return label_bytes_; }  // Those of all results together.
-  // Returns what sending takes for the outputs that results have besides their first one.
+  size_t label_bytes() const { return label_bytes_; }  // The sum over all results.
+  // Returns the memory needed to send all outputs other than each result's first one.
   size_t output_bytes() const { return output_bytes_; }
-  // Returns what saving and sending take for the buckets of native histograms.
+  // Returns the memory needed to save and send the buckets of native histograms.
   size_t bucket_bytes() const;
 
  private:
   // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
   // staleness marker. The targets then need a whole round before their silence means anything.
   struct NewRound {
-    int64_t first_ms = 0;  // Series that were overdue before this time get no round.
-    int64_t last_ms = 0;   // Further events have made the round begin again until this time.
+    int64_t first_ms = 0;  // Series that were overdue before this time get no extra wait.
+    int64_t last_ms = 0;   // The last time that another event restarted the round.
     int64_t step_ms = 0;   // This is the longest new scrape interval, or 0.
   };
   int64_t expected_step(const Reading& reading, const Group& group) const {
     return group.step_of(reading) != 0 ? group.step_of(reading) : timing_.interval_ms;
   }
-  // Tells whether silence after this reading means that the series has gone another way.
+  // Tells whether silence after this reading means that the series was routed elsewhere.
   bool is_regular(const Reading& reading, const Group& group) const {
     return reading.is_scraped ||
            (group.is_chained_gauge() &&
@@ -357,11 +358,11 @@ class Table {
     const uint32_t since_s = is_unproven ? group.lost_markers.resumed_s : reading.arrived_s;
     // Another replica takes over up to one step after a sample was due.
     int64_t due_ms = int64_t{since_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
-    // An aggregation in front waits for an overdue sample itself, and then for its next closing.
+    // An upstream aggregation waits for an overdue sample itself, and then for its next closing.
     if (group.head.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
     if (is_regular(reading, group) && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
-    // Series that have failed together return one by one, and each brings its part of that time.
+    // Series that failed together return one by one, each with its own increase for the outage.
     const int64_t unsent_ms = reading.has_ended ? 0 : delay_ms;
     if (group.returned_s != 0 && (reading.has_ended || !reading.is_scraped) &&
         reading.time_ms + 2 * step_ms + unsent_ms > group.outage_ms)
@@ -404,13 +405,13 @@ class Table {
   int64_t reloaded_ms_ = 0;
   int64_t woke_ms_ = 0;
   int64_t first_time_ms_ = 0;
-  int64_t first_sum_ms_ = 0;  // The first scrape of a gauge since then.
+  int64_t first_sum_ms_ = 0;  // The first scrape of a gauge since `first_time_ms_`.
   int64_t common_begin_ms_ = never;
   bool may_lose_targets_ = false;
   bool has_raw_members_ = false;
   bool is_singleton_ = false;
   bool expects_replicas_ = false;
-  int64_t mixed_ms_ = 0;  // When that was last so, here or on a former owner.
+  int64_t mixed_ms_ = 0;  // When targets could last go to a node without the rule.
   std::string node_label_;
   std::set<uint64_t> misleading_names_;
 
@@ -418,12 +419,12 @@ class Table {
   std::vector<Input> inputs_ = std::vector<Input>(1);
   std::vector<InputNumber> free_inputs_;
   IdTable input_ids_;
-  std::vector<Forgotten> forgotten_;  // It has only some. The index is a part of the id.
+  std::vector<Forgotten> forgotten_;  // A lossy cache, indexed by a part of the id.
   // The index is a part of the owner key. Keys that share an entry share the latest of their times.
   std::vector<Forgotten> delivered_;
   std::unordered_map<InputNumber, Buckets> histograms_;
-  size_t buckets_count_ = 0;            // Those of all `histograms_` together.
-  std::vector<ReplicaChoice> choices_;  // The index is the input. It is empty without replicas.
+  size_t buckets_count_ = 0;            // The number of buckets in all `histograms_`.
+  std::vector<ReplicaChoice> choices_;  // Indexed by input. Empty without replicas.
   Gathering gathering_;
   std::map<Counted, size_t> outcomes_;
 

@@ -9,7 +9,7 @@ namespace {
 
 // The shards of a sender are at most this far apart. Prometheus flushes each of them every 5 s.
 constexpr Duration shard_lag_max = 15s;
-// Places for parts that don't come are kept for longer than a usual scrape interval.
+// Budget room for missing histogram parts stays reserved for longer than a usual scrape interval.
 constexpr Duration keeping_time = 90s;
 
 }  // namespace
@@ -54,7 +54,7 @@ std::optional<int64_t> Admissions::decide(const Part& part, Places places, Stead
   if (found == histograms_.end()) return std::nullopt;
   Histogram& histogram = found->second;
   if (!histogram.is_admitted) {
-    // Guesses leave half of the room to other series, and to histograms that are larger.
+    // A histogram of guessed size may reserve only half of the free room. The rest is for others.
     const int64_t needed = places_needed(histogram, part.metric, now);
     if (histogram.refused_ms >= histogram.newest_ms ||
         kept_ + needed > places.unused / (histogram.is_known(now) ? 1 : 2)) {
@@ -101,7 +101,7 @@ void Admissions::release_idle(SteadyTime last_seen_before, int64_t series, Stead
                          (histogram.is_admitted && now - histogram.seen > keeping_time);
     each = is_idle ? forget(each) : std::next(each);
   }
-  // Each role had a series, so a surplus stems from series that have ended.
+  // Each known histogram part once had a series, so far more parts than series means stale layouts.
   int64_t roles = 0;
   for (const auto& [metric, layout] : layouts_) roles += std::ssize(layout.roles);
   if (roles > 2 * series) layouts_.clear();

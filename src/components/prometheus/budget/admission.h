@@ -1,7 +1,7 @@
-// Decides when a classic histogram or summary whose parts arrive apart can be let in whole.
+// Decides when a classic histogram or summary whose parts arrive apart can be admitted whole.
 //
 // A sender with shards delivers the parts in different requests, and nothing says how many there
-// are. No sample waits here. The first part passes only once places are kept for all others: for a
+// are. No sample waits here. The first part passes only once room is reserved for all others: for a
 // guessed number of them while there is plenty of room, and otherwise for the number that has been
 // learnt from refused scrapes. Refusing those loses little, since later ones contain their counts.
 #pragma once
@@ -17,42 +17,42 @@ namespace alloy::prometheus::budget {
 
 // This many further parts are expected of a histogram whose metric is new.
 inline constexpr int64_t guessed_parts = 64;
-// A budget remembers at most this many parts without a place for each of its places.
+// Per series of its limit, a budget remembers at most this many histogram parts that wait.
 inline constexpr int64_t waiting_parts_per_place = 32;
-// The timestamp of a refused sample, if there is none.
+// The timestamp that means that no sample has been refused.
 inline constexpr int64_t never_refused = INT64_MIN;
 
 // One series of a histogram, as hashes.
 struct Part {
   uint64_t series = 0;
   uint64_t histogram = 0;
-  uint64_t metric = 0;  // The name without its suffix.
-  uint64_t role = 0;    // The suffix, and the bound or quantile.
+  uint64_t metric = 0;  // The hash of the name without its suffix.
+  uint64_t role = 0;    // The hash of the suffix and the bound or quantile.
 };
 
-// The size of a budget, and how many of its places no series has.
+// The number of series that a budget allows, and how many of those are unused.
 struct Places {
   int64_t all = 0;
   int64_t unused = 0;
 };
 
-// There is one for each budget.
+// Each budget has its own instance of this class.
 class Admissions {
  public:
-  // Notes the sample of a part that has no place. Returns false if it is too early for one.
+  // Notes the sample of a histogram part that isn't admitted. Returns false if it is too early.
   bool apply(const Part& part, int64_t time_ms, Places places, SteadyTime now);
-  // Follows apply() for all samples of a batch. If the part gets a place, it returns the time until
-  // which the samples of its histogram are refused.
+  // Call it after apply() for all samples of a batch. If the part is admitted, it returns the time
+  // up to which the samples of its histogram are refused.
   std::optional<int64_t> decide(const Part& part, Places places, SteadyTime now);
-  // Notes a sample of a part that has a place. Returns false if further ones needn't be noted.
+  // Notes a sample of an admitted part. Returns false if further samples needn't be noted.
   bool follow(uint64_t histogram, int64_t time_ms, SteadyTime now);
   // Learns how large the histograms of a metric are from each part that gets a place.
   void learn(const Part& part, SteadyTime now);
   void release_idle(SteadyTime last_seen_before, int64_t series, SteadyTime now);
 
-  // Returns the number of places that no other series may take.
+  // Returns how many series of the budget are reserved for expected histogram parts.
   int64_t kept() const { return kept_; }
-  // Returns the known series that places are kept for.
+  // Returns the hashes of the known series for which room is reserved.
   std::vector<uint64_t> expected() const;
   bool empty() const { return histograms_.empty(); }
 
@@ -61,13 +61,13 @@ class Admissions {
     void note_time(int64_t time_ms, SteadyTime now);
     bool is_known(SteadyTime now) const;
 
-    std::set<uint64_t> waiting = {};  // The parts without a place.
+    std::set<uint64_t> waiting = {};  // The parts that aren't admitted yet.
     int64_t kept = 0;
     int64_t first_ms = 0;
     int64_t newest_ms = 0;
     int64_t refused_ms = never_refused;
-    SteadyTime changed;  // When it last showed a new part, or began its second scrape.
-    SteadyTime seen;     // When a part without a place last came.
+    SteadyTime changed;  // When a part was last new, or the second scrape began.
+    SteadyTime seen;     // When a waiting part last came.
     bool is_admitted = false;
   };
   using Histograms = std::unordered_map<uint64_t, Histogram>;
@@ -81,10 +81,10 @@ class Admissions {
   Histograms::iterator forget(Histograms::iterator histogram);
 
   Histograms histograms_;
-  std::unordered_map<uint64_t, Layout> layouts_;  // The key is the metric.
+  std::unordered_map<uint64_t, Layout> layouts_;  // Keyed by the metric's hash.
   int64_t kept_ = 0;
   int64_t waiting_ = 0;
-  // This is the time of the newest refused sample that no histogram here knows of.
+  // The time of the newest refused sample that isn't recorded in any tracked histogram.
   int64_t unnoted_ms_ = never_refused;
 };
 

@@ -57,7 +57,7 @@ class Budget final : public AwaitingComponentWith<Arguments, Exports> {
       collect_accounts(limiter->largest_accounts(), out);
     });
   }
-  // Others may keep the receiver for longer than the store of series lives.
+  // Other components may keep the receiver for longer than the series store lives.
   ~Budget() override {
     limiter_->end();
     limiter_->clear();
@@ -120,8 +120,8 @@ StateCopies* Budget::copies() const {
 }
 
 Task<> Budget::restore() {
-  // A singleton's sources start after this update, so they wait here and lose nothing. Any other
-  // budget is built before its node takes part, and only asks.
+  // A singleton's sources start after this update, so it can wait for its state without losing
+  // data. Any other budget is built before its node joins the cluster, and doesn't wait.
   StateCopies* const others = copies();
   const StopToken stop = LoadStop::of(options().services);
   while (others != nullptr && !others->is_up_to_date() && is_singleton(options().host))
@@ -133,12 +133,12 @@ Task<> Budget::restore() {
     std::vector<Note> notes;
     Result<> read = PlaceFile(options().data_path).read(now_ms, notes, room);
     if (!notes.empty()) {
-      // The time in which the budget has run nowhere frees no place.
+      // Time in which the budget didn't run anywhere doesn't count as idle time of its series.
       const int64_t last_ms = std::ranges::max_element(notes, {}, &Note::time_ms)->time_ms;
       if (!limiter_->restore(notes, others != nullptr ? now_ms : last_ms))
         read = fail("the stored places are malformed");
     }
-    // No note may follow a damaged one, or one of the former format.
+    // The file is rewritten, since nothing may be appended to a damaged or old-format file.
     if (!notes.empty() || !read) (void)limiter_->save();
     return read;
   });

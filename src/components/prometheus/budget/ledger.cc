@@ -13,14 +13,14 @@
 namespace alloy::prometheus::budget {
 namespace {
 
-// This bit of a place's idle seconds says that it is lent, and those above it have the shape of a
-// result. Earlier releases ignore them.
+// In a series' stored idle seconds, this bit marks a series admitted beyond the budget. The bits
+// above it hold the shape of an aggregation result. Earlier releases ignore both.
 constexpr uint64_t lent_bit = uint64_t{1} << 31;
 constexpr int shape_shift = 32;
-// This value, which no label has, says that the series over the budgets have passed.
+// This impossible label value records that series over their budget were passed on.
 constexpr std::string_view passing_mark = "\xfe";
 
-// Senders choose the values, and each saving copies all of them several times.
+// Long values are shortened, since senders choose them and each save copies them several times.
 std::string account_name_of(std::string_view value) {
   constexpr size_t value_bytes_max = 256;
   if (value.size() <= value_bytes_max) return std::string(value);
@@ -46,7 +46,7 @@ void append_place(std::string& list, uint64_t hash, Duration idle, uint64_t mark
 
 void Ledger::set_limits(Limits limits) {
   const bool has_other_label = limits.label != limits_.label;
-  // Each replica has a budget of its own then.
+  // If budgets are divided by the replica label, each replica has its own budget.
   if (limits.replicas.replica == limits.label) limits.replicas.replica.clear();
   const bool has_other_replicas = limits.replicas != limits_.replicas;
   limits_ = std::move(limits);
@@ -69,7 +69,7 @@ void Ledger::set_limits(Limits limits) {
     identify(entry, store_.at(entry.series));
     take_place(entry);
   }
-  // The values of the former label must get no share of the unassigned places.
+  // Values of the former label must get no share of the series that aren't assigned to a value yet.
   std::erase_if(accounts_, [](const auto& pair) { return pair.second.series == 0; });
 }
 
@@ -300,14 +300,15 @@ bool Ledger::restore(std::span<const Stored> texts) {
         known->second.seen = std::max(known->second.seen, seen);
         if (is_new) ++account.series;
         if (is_new) known->second.shape = static_cast<Shape>(idle >> shape_shift);
-        // Other nodes repeat their loans with each copy, which must not extend them.
+        // Other nodes repeat their over-budget loans with each copy, which must not extend the
+        // loans.
         if ((idle & lent_bit) == 0 || std::exchange(known->second.is_lent, true)) continue;
         new_rules_seen_ = last_loan_ = std::max(last_loan_.value_or(written), written);
       }
     }
     is_whole = is_whole && !in.is_broken();
   }
-  // A series that has been refused so far may have one of these places.
+  // Refused series are forgotten, since they may be among the restored ones.
   for (Entry& entry : entries_)
     if (entry.standing == Standing::over) remove(entry);
   return is_whole;
@@ -359,7 +360,7 @@ void Ledger::identify(Entry& entry, const Series& series) {
   entry.account = &account_of(value_of(labels_, limits_.label));
 }
 
-// There is a limit, so that a flood of replicas can't get around the budget.
+// The replicas per series are limited, so that a flood of them can't get around the budget.
 const Ledger::Shared* Ledger::place_to_share(const Entry& entry) const {
   constexpr int64_t replicas_max = 8;
   if (!entry.is_replica) return nullptr;
@@ -395,13 +396,13 @@ void Ledger::enter(Entry& entry, const Series& series) {
 
 bool Ledger::claim_reserved(Entry& entry, const Series& series, SteadyTime now) {
   if (reserved_.empty() && shared_.empty()) return false;
-  // A replica has had a place of its own in earlier releases, or with another `replica_label`.
+  // A replica was stored as a series of its own by earlier releases or another `replica_label`.
   store_.labels_of(series, labels_);
   auto found = reserved_.find(stable_hash(labels_));
   const bool is_replica = read_labels(series);
   if (found == reserved_.end() && is_replica) found = reserved_.find(stable_hash(labels_));
   if (found == reserved_.end() && !is_replica) {
-    // It may have shared a place until a restart removed `replica_label`.
+    // The series may have counted as a replica until a restart removed `replica_label`.
     const auto is_usual = [](const Label& label) {
       return contains(usual_replica_labels, label.name);
     };
@@ -429,7 +430,7 @@ void Ledger::admit(Entry& entry, const Series& series, SteadyTime now) {
     entry.shape = shape_of(series);
 }
 
-// The series was sent by a process whose places are lost. Its marker is billed like a sample.
+// The series was sent by a process whose state is lost. Its marker is billed like a sample.
 void Ledger::admit_if_free(Entry& entry, const Series& series, SteadyTime now) {
   Entry known;
   identify(known, series);

@@ -35,7 +35,7 @@ struct Account {
   int64_t series_max = 0;
   int64_t series = 0;        // The series that are admitted.
   int64_t series_over = 0;   // The series that have come and found no room.
-  bool has_refused = false;  // The overflow may have some of its series.
+  bool has_refused = false;  // Some of its series may have gone to the overflow.
   Offender offender = {};
   Admissions admissions = {};
 };
@@ -61,21 +61,21 @@ class Ledger {
     new_places_.clear();
   }
   void exempt(const Series& series, SteadyTime now);
-  // These return false if the series isn't admitted so far. Only the marker of a gauge that an
-  // aggregation replaces takes a new place.
+  // Both return false if the series isn't admitted yet. A marker only admits a new series if it
+  // ends a gauge that an aggregation replaces.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
   bool note_marker(const Series& series, int64_t time_ms, SteadyTime now);
   // Returns a marker for each admitted series that may have been refused before. It is dated just
   // before the sample, so that the two never collide.
   std::vector<Sample> admit_noted(SteadyTime now);
-  // Tells whether a series is known to have no place at this time. The parts of a histogram all
-  // get theirs from the same timestamp on.
+  // Tells whether a series is known to be refused at this time. All parts of a histogram are
+  // admitted from the same timestamp on.
   bool is_refused(const Series& series, int64_t time_ms = INT64_MAX) const;
-  // Notes the way on which the batch's series without a place go. Returns a marker for each that
-  // has gone the other way until now, and has to end there.
+  // note_way() records whether the batch's over-budget series are passed on or diverted. It returns
+  // a staleness marker for each series that took the other route until now.
   enum class Way : uint8_t { none, passing, diverted };
-  // A series that is new here is taken to have gone the way `presumed`.
-  // If `has_moved` is set, it tells by a series' hash whether that has to end for another node.
+  // A series that is new here is assumed to have taken the route `presumed`. `has_moved`, if set,
+  // tells by its hash whether a series that another node has sent needs a marker.
   using MoveTest = std::function<bool(uint64_t hash)>;
   std::vector<Sample> note_way(const MetricBatch& batch, Way way, Way presumed,
                                const MoveTest& has_moved = {});
@@ -84,21 +84,21 @@ class Ledger {
   void release_idle(SteadyTime last_seen_before, SteadyTime now);
   void clear() { release_idle(SteadyTime::max(), SteadyTime::max()); }
 
-  // Returns the places of the admitted series, each with the time for which it has been idle.
+  // Serializes the admitted series, each with the time for which it has been idle.
   std::string places(SteadyTime now) const;
-  // The same for those of the current batch. The text is empty if it has taken none.
+  // Serializes the series that the current batch has added. The text is empty if there are none.
   std::string new_places() const;
   struct Stored {
     std::string_view places;  // The caller owns the text.
     SteadyTime written;
   };
-  // Adds places to those that are here. Returns false if a text is malformed.
+  // Adds serialized series to the admitted ones. Returns false if a text is malformed.
   bool restore(std::span<const Stored> texts);
   static void for_each_place(std::string_view places,
                              const std::function<void(uint64_t hash, Duration idle)>& visit);
 
   const std::map<std::string, Account, std::less<>>& accounts() const { return accounts_; }
-  // Growing the table copies it, and a saving takes less than that.
+  // Returns the extra memory for growing the table, which copies it. A save takes less.
   size_t working_bytes() const { return entries_.size() * sizeof(Entry); }
   Places places_in(const Account& account) const;
 
@@ -110,7 +110,7 @@ class Ledger {
   struct Entry {
     Account* account = nullptr;  // Null unless the series is admitted or over.
     uint64_t hash = 0;           // The stable hash of its labels, without that of a replica.
-    // The hash of the classic histogram that it is a part of, as long as that matters, or 0.
+    // The hash of the series' classic histogram, as long as that matters, or else 0.
     uint64_t histogram = 0;
     int64_t refused_ms = never_refused;
     SteadyTime seen;
@@ -122,26 +122,26 @@ class Ledger {
     bool is_replica : 1 = false;
     bool is_candidate = false;
     Way way = Way::none;
-    bool is_lent = false;  // Its place is beyond the budget; see count_replaced().
+    bool is_lent = false;  // Admitted beyond the budget; see count_replaced().
     uint16_t gap_s = 0;    // The usual time between its arrivals, or 0 after the first.
     Shape shape = 0;
 
-    // A series that is led to a new component gets no marker, and only stays away.
+    // A series that is rerouted to a new component gets no marker, and just stops coming.
     bool is_gone(SteadyTime now) const {
       return has_ended || now - seen > (gap_s > 0 ? gap_s : 60) * 1500ms;
     }
   };
-  // The place of a series that hasn't come since it was restored.
+  // The reserved entry of a restored series that hasn't had a sample yet.
   struct Reserved {
     Account* account = nullptr;  // It is `unassigned_` if the label has changed.
     SteadyTime seen;
     bool is_lent = false;
     Shape shape = 0;
   };
-  // The replicas of a series have one place.
+  // All replicas of a series count as one series in the budget.
   struct Shared {
     int64_t replicas = 0;
-    int64_t refused_ms = never_refused;  // That of the first one.
+    int64_t refused_ms = never_refused;  // The refusal time of the first replica.
     bool is_lent = false;
   };
   struct Candidate {
@@ -153,8 +153,8 @@ class Ledger {
   using Counts = std::unordered_map<const Account*, int64_t>;
   struct Replaced {
     Counts counts = {};
-    Counts results = {};                                     // These are among `counts`.
-    std::set<std::pair<const Account*, Shape>> shapes = {};  // Those of these results.
+    Counts results = {};  // The aggregation results among `counts`.
+    std::set<std::pair<const Account*, Shape>> shapes = {};  // The shapes of these results.
     SteadyTime valid_until = SteadyTime::min();
   };
   using PlaceLists = std::unordered_map<const Account*, std::string>;
@@ -189,19 +189,19 @@ class Ledger {
 
   SeriesStore& store_;
   Limits limits_;
-  std::vector<Entry> entries_;  // The index is the slot.
+  std::vector<Entry> entries_;  // Indexed by the series' slot.
   std::map<std::string, Account, std::less<>> accounts_;
   Account unassigned_{.value = "\xff"};  // No label has this value, since it isn't UTF-8.
   std::unordered_map<uint64_t, Reserved> reserved_;  // The key is the series' hash.
-  std::unordered_map<uint64_t, Shared> shared_;      // The same.
+  std::unordered_map<uint64_t, Shared> shared_;      // Keyed by the series' hash.
   Histograms histograms_ = Histograms::arrive_whole;
   Way last_way_ = Way::none;
   Way stored_way_ = Way::none;  // Only `passing` is stored, since the overflow ends by itself.
   Samples samples_ = Samples::usual;
-  // A result may come late, or from another node. It may still have the place of a series that has
-  // been gone since this time.
+  // An aggregation result may come late, or from another node. It may still replace a series that
+  // has been gone since this time.
   std::optional<SteadyTime> new_rules_seen_;
-  std::optional<SteadyTime> last_loan_;  // It is empty if no place is lent.
+  std::optional<SteadyTime> last_loan_;  // Empty if no series is admitted on loan.
   std::vector<Candidate> candidates_;    // The series belong to the current batch.
   std::array<Replaced, 2> replaced_;     // The second one is for the results of new rules.
   PlaceLists new_places_;

@@ -18,7 +18,7 @@ constexpr Duration note_age_max = 24h * 365;
 constexpr Duration clock_lead_max = 10min;
 constexpr size_t accounts_shown_max = 100;
 constexpr size_t told_bytes_max = 4 << 20;
-// This pause keeps the reading of other nodes' places at about 1% of a core.
+// This pause per series keeps reading other nodes' admitted series at about 1% of a core.
 constexpr Duration pause_per_read_place = 10us;
 
 // Metadata has no time, so it follows the newest sample of its series.
@@ -30,13 +30,13 @@ int64_t time_of(const auto& item) {
 // Tells whether the scrape before this one may have been on another node.
 bool has_arrived(const BatchFacts& facts) {
   if (facts.reports.empty()) return false;
-  // A target that was only away for a short time may have kept its loop.
+  // A target that was only away for a short time may have kept its scrape loop.
   const int64_t gap_ms = facts.reports.front().timestamp_ms - facts.previous_scrape_ms;
   return facts.is_new_target ||
          (facts.previous_scrape_ms != 0 && gap_ms > facts.scrape_interval / 1ms * 3 / 2);
 }
 
-// The part of a batch that is on one side of the budgets.
+// The part of a batch that is within the budgets, or the part that is over them.
 struct BatchSide {
   void add(const MetricBatch& batch, const auto& belongs) {
     const auto copy = [&](auto items, auto& out) {
@@ -149,7 +149,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
                                           : (facts.has_new_rules ? markers_of_replaced : usual));
   const bool all_fit = note_all(batch);
   headroom_.set(ledger_.working_bytes());
-  // A series that gets a place ends in the overflow, or it would count twice.
+  // A newly admitted series gets a staleness marker in the overflow, or it would count twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();
   using enum Ledger::Way;
@@ -174,7 +174,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   BatchSide over;
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
   if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
-  // A total mustn't make up for the time in which another node has passed the series.
+  // An overflow total must not fill the gap in which another node has passed the series on.
   std::vector<Sample> returned;
   if (shares_targets_ && has_arrived(facts)) {
     std::ranges::copy_if(switched, std::back_inserter(returned), [&](const Sample& marker) {
@@ -183,10 +183,10 @@ Result<> Limiter::take(const MetricBatch& batch) {
   }
   lock.unlock();
   const size_t excess = batch.samples.size() + batch.histograms.size() - within.size();
-  // The reports of a scrape have to stay at the end.
+  // The scrape's own samples, such as `up`, have to stay at the end of the batch.
   within.samples.insert(within.samples.begin(), switched.begin(), switched.end());
   const Result<> taken = pass_on(within.in_place_of(batch));
-  // The excess then comes again too, but the markers are only made once.
+  // A retried batch brings its over-budget samples again, but the markers are only made once.
   const bool comes_again = !taken && batch.delivery && taken.error().kind() != ErrorKind::invalid;
   if (comes_again) over = {};
   if (!returned.empty()) pass_overflow(BatchSide().in_place_of(batch), returned);
@@ -213,7 +213,7 @@ size_t Limiter::pass_overflow(MetricBatch excess, std::span<const Sample> marker
   return overflow_.receive(added.in_place_of(excess)) ? count : 0;
 }
 
-// Returns true if all series had a place already.
+// Returns true if all series were admitted already.
 bool Limiter::note_all(const MetricBatch& batch) {
   const SteadyTime now = clock_.steady();
   exempt_reports(batch, now);
@@ -263,7 +263,7 @@ std::vector<AccountInfo> Limiter::largest_accounts() {
   return largest;
 }
 
-// Only a node that gets samples needs the places that the others have given out.
+// Only a node that gets samples needs to know the series that other nodes have admitted.
 void Limiter::join_copies() {
   if (copies_ == nullptr) return;
   const uint64_t news = copies_->news_of(id_);
@@ -278,7 +278,7 @@ bool Limiter::restore(std::span<const Note> notes, int64_t until_ms) {
   return add_places(notes, until_ms);
 }
 
-// A series may have had samples after its note, until the next one was due.
+// A series may have had samples after it was saved, until the next save was due.
 bool Limiter::add_places(std::span<const Note> notes, int64_t until_ms) {
   const SteadyTime now = clock_.steady();
   std::vector<Ledger::Stored> texts;
@@ -292,8 +292,8 @@ bool Limiter::add_places(std::span<const Note> notes, int64_t until_ms) {
   return is_whole;
 }
 
-// The writer's queue outlasts the process, so the places must too. A disk that fails refuses no
-// series, since the budget holds for as long as the process lives.
+// The writer's queue outlasts the process, so the admitted series are stored too. A disk failure
+// refuses no series, since the budget holds for as long as the process lives.
 void Limiter::store_new_places() {
   std::string places = ledger_.new_places();
   if (places.empty()) return;
@@ -322,7 +322,7 @@ bool Limiter::copy_further(const std::string& note) {
   return told_bytes_ > told_bytes_max || peers_->append(passed_id_, note);
 }
 
-// A node that has no targets yet must be ready for its first one.
+// A node without targets reads its peers' updates too, to be ready for its first target.
 bool Limiter::has_news_of_peers() {
   const MutexLock lock(mutex_);
   return peers_ != nullptr && clock_.steady() >= next_reading_ &&
@@ -371,7 +371,7 @@ bool Limiter::needs_saving() {
 Result<> Limiter::save() {
   MutexLock lock(mutex_);
   const std::string note = note_of_all();
-  // A node without the work has nothing to tell.
+  // A node that gets no samples has nothing to tell its peers.
   if (taken_ >= saved_ && taken_ != SteadyTime::min()) copy_all(note);
   saved_ = clock_.steady();
   is_stored_ = true;

@@ -1,5 +1,5 @@
-// The receiver of prometheus.budget. It passes on the series that have a place, and stores each new
-// place before its series leaves.
+// The receiver of prometheus.budget. It passes on the series that fit into the budget, and stores
+// each newly admitted series before passing it on.
 #pragma once
 
 #include "base/memory/memory_budget.h"
@@ -73,21 +73,21 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   explicit Limiter(const Options& options);
 
   void configure(const Arguments& arguments);
-  // Unless it is null, the budget may run on other nodes at other times.
+  // Non-null `copies` mean that the budget may move to other nodes, and needs its state there.
   void set_copies(StateCopies* copies);
   void end();
   void release_idle();
   void clear();
 
-  // Adds stored places, which have been idle from the time of their note until `until_ms`.
+  // Admits stored series, which count as idle from the time of their note until `until_ms`.
   bool restore(std::span<const Note> notes, int64_t until_ms);
   // Tells whether the idle times in the file are out of date, or its last change has failed.
   bool needs_saving();
-  // Replaces the file by one note. It blocks, and one call must end before the next begins.
+  // Rewrites the file with all admitted series. It blocks, and calls must not overlap.
   Result<> save();
-  // Tells whether nodes that share targets with this one have told of further places.
+  // Tells whether nodes that share targets with this one have reported further admitted series.
   bool has_news_of_peers();
-  // It blocks.
+  // This call blocks.
   void read_news_of_peers();
 
   std::vector<AccountInfo> largest_accounts();
@@ -111,9 +111,9 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   int64_t now_ms() const { return to_unix_milliseconds(clock_.wall()); }
 
   const std::string id_;
-  // The copies under this id give no places, and only say which series have passed.
+  // State copies under this id admit no series, and only say which series were passed on.
   const std::string passed_id_ = id_ + " passed";
-  StateCopies* const peers_;  // It is null without clustering.
+  StateCopies* const peers_;  // Null without clustering.
   const PlaceFile file_;
   Clock& clock_;
   const SteadyTime created_ = clock_.steady();
@@ -128,15 +128,16 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   Duration stale_after_ GUARDED_BY(mutex_){};
   StateCopies* copies_ GUARDED_BY(mutex_) = nullptr;
   uint64_t joined_news_ GUARDED_BY(mutex_) = 0;
-  bool shares_targets_ GUARDED_BY(mutex_) = false;  // It is only set with an overflow.
+  bool shares_targets_ GUARDED_BY(mutex_) = false;  // Only set if there is an overflow output.
   size_t told_bytes_ GUARDED_BY(mutex_) = 0;
   uint64_t read_news_ GUARDED_BY(mutex_) = 0;
   SteadyTime next_reading_ GUARDED_BY(mutex_) = SteadyTime::min();
   MovedSeries moved_ GUARDED_BY(mutex_);
   SteadyTime taken_ GUARDED_BY(mutex_) = SteadyTime::min();  // When the last batch was taken.
   SteadyTime saved_ GUARDED_BY(mutex_) = SteadyTime::min();
-  bool has_passed_excess_ GUARDED_BY(mutex_) = false;  // It has done so since the last update.
-  bool is_stored_ GUARDED_BY(mutex_) = false;          // The file has each place.
+  // Over-budget series passed since the last update.
+  bool has_passed_excess_ GUARDED_BY(mutex_) = false;
+  bool is_stored_ GUARDED_BY(mutex_) = false;  // The file has all admitted series.
   // During save(), this has the notes that the new file lacks.
   std::optional<std::string> later_notes_ GUARDED_BY(mutex_);
 };

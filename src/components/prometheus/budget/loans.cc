@@ -1,4 +1,4 @@
-// A full budget lends places to the results of new rules, since alerts read them at once.
+// A full budget temporarily admits the results of new aggregation rules, since alerts need them.
 #include <algorithm>
 #include <set>
 
@@ -7,9 +7,9 @@
 
 namespace alloy::prometheus::budget {
 
-// The series that a new rule replaces keep their places for as long as they are billed. Its results
-// can't wait for that, since alerts read them from now on. So they may exceed a budget by the
-// series that are gone, or that haven't come since a restart, which may have brought the rule.
+// The series that a new rule replaces stay in the budget while they are billed. The rule's results
+// can't wait that long, since alerts read them. So they may exceed a budget by the number of series
+// that are gone, or that haven't come since a restart, which may have brought the rule.
 Ledger::Replaced Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) const {
   Replaced replaced;
   const auto count = [&](const auto& place) {
@@ -18,7 +18,8 @@ Ledger::Replaced Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) 
     ++replaced.results[place.account];
     replaced.shapes.emplace(place.account, place.shape);
   };
-  // Without new rules, a series that hasn't come since a restart may just not have had its turn.
+  // Without new rules, a series that hasn't come since a restart may just not have been scraped
+  // yet.
   const bool has_new_rules = seen_before == SteadyTime::max();
   for (const auto& [hash, reserved] : reserved_)
     if (has_new_rules || Entry{.seen = reserved.seen}.is_gone(now)) count(reserved);
@@ -39,15 +40,15 @@ Ledger::Shape Ledger::shape_of(const Series& series) {
   return static_cast<Shape>(1 + stable_hash(labels_) % UINT16_MAX);
 }
 
-// A result that follows others of its own shape is churn, which the budget is there to limit. It
-// replaces no other result.
+// A result that succeeds others with the same name and label names is churn, which the budget must
+// limit. So it can't borrow the room of results that are gone.
 int64_t Ledger::lendable(const Account& account, const Series& result, SteadyTime now) {
   if (!lends()) return 0;
   const bool has_new_rules = samples_ == Samples::results_of_new_rules;
   Replaced& replaced = replaced_[has_new_rules ? 1 : 0];
   if (now > replaced.valid_until) {
     replaced = count_replaced(now, has_new_rules ? SteadyTime::max() : *new_rules_seen_);
-    // Counting reads all entries, so the batches of one sending share it in a large ledger.
+    // Counting reads all entries, so a large ledger caches the count for the next few batches.
     replaced.valid_until = now + std::ssize(entries_) * 1us;
   }
   const bool churns =
@@ -56,8 +57,8 @@ int64_t Ledger::lendable(const Account& account, const Series& result, SteadyTim
                   account.series_max);
 }
 
-// The replaced series have freed their places by now. Others have only seemed so and are back, so
-// as many results lose theirs.
+// The replaced series have left the budget by now. For each that only seemed gone and is back, one
+// result that was admitted on loan is removed.
 void Ledger::settle_loans(SteadyTime now) {
   Counts replaced = count_replaced(now).counts;
   std::set<uint64_t> ended_histograms;
@@ -71,7 +72,7 @@ void Ledger::settle_loans(SteadyTime now) {
     if (histogram != 0) ended_histograms.insert(histogram);
     if (ended.insert(entry.hash).second) ++replaced[entry.account];
   }
-  // A replica that stayed would let the others back in.
+  // All replicas of a series are removed, since one that stayed would let the others back in.
   for (Entry& entry : entries_) {
     if (entry.standing != Standing::admitted || !ended.contains(entry.hash)) continue;
     const SeriesRef series = store_.share(store_.at(entry.series));

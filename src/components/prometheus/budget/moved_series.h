@@ -1,5 +1,5 @@
-// Knows which series the budgets of all nodes have passed lately. If the target of such a series
-// moves to a node that has no place for it, it needs a staleness marker. No other series may get
+// Knows which series the budgets of all nodes have passed on lately. If the target of such a series
+// moves to a node that has no room for it, it needs a staleness marker. No other series may get
 // one, since the backend would bill it.
 #pragma once
 
@@ -20,10 +20,10 @@ class MovedSeries {
 
   struct Index {
     int64_t since_ms = 0;
-    // They are sorted. The lowest bits of each hash are the seconds from then until it has passed.
+    // Sorted series hashes. The low bits are the seconds from `since_ms` to when it was passed on.
     std::vector<uint64_t> places = {};
   };
-  // Takes rows of notes. It can take long.
+  // Builds the index from sequences of encoded notes, which can take long.
   static Index read(std::span<const std::string> rows, int64_t since_ms);
 
   void set_index(Index index) { index_ = std::move(index); }
@@ -35,7 +35,7 @@ class MovedSeries {
  private:
   Index index_;
   int64_t forgotten_ms_ = 0;
-  std::unordered_map<uint64_t, int64_t> ended_ms_;  // The key is the hash.
+  std::unordered_map<uint64_t, int64_t> ended_ms_;  // Keyed by the series' hash.
 };
 
 }  // namespace alloy::prometheus::budget

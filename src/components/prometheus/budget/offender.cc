@@ -28,7 +28,7 @@ Offender::Metric& Offender::count(std::string_view name) {
     known = std::ranges::min_element(metrics_, {}, &Metric::series);
     *known = {std::string(name), known->series};
   }
-  // An old flood must not hide a new one for long.
+  // Counts are halved now and then, so that an old flood of series doesn't hide a new one.
   constexpr int64_t series_max = 10'000;
   if (++known->series > series_max)
     for (Metric& each : metrics_) each.series /= 2;

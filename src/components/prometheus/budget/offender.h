@@ -9,11 +9,11 @@
 
 namespace alloy::prometheus::budget {
 
-// Its memory has a limit, so both answers are estimates when many names are refused.
+// Memory is limited, so the metric and the label are estimates when many names are refused.
 class Offender {
  public:
   void note(const Series& series, const SeriesStore& store);
-  // Both are empty if there is none.
+  // The metric and the label are empty if there is no offender.
   std::string metric() const;
   std::string label() const;
 
@@ -24,14 +24,14 @@ class Offender {
   struct Metric {
     std::string name;
     int64_t series = 0;
-    std::bitset<labels_max> labels = {};  // The index is that of `labels_`.
+    std::bitset<labels_max> labels = {};  // Indexed like `labels_`.
   };
-  // All metrics share these, since too many pods show in each metric alike.
+  // All metrics share a label's statistics, since too many pods show in each metric alike.
   struct LabelValues {
     void add(uint32_t hash);
 
     std::string name;
-    // The lowest few hashes of the values, in order. They are lower if there are more values.
+    // The few lowest hashes of the label's values, sorted. The more values, the lower they are.
     std::vector<uint32_t> lowest = {};
   };
 

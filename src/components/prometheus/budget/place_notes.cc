@@ -40,7 +40,7 @@ bool read_notes(std::string_view row, std::vector<Note>& out) {
 }
 
 Result<> PlaceFile::read(int64_t now_ms, std::vector<Note>& out, uint64_t room_bytes) const {
-  // The notes, the ledger and the next saving hold the file about this many times.
+  // Restoring needs about this many times the file's size: for the notes, ledger and next save.
   constexpr uint64_t copies = 6;
   std::error_code missing;
   if (std::filesystem::file_size(path_, missing) > room_bytes / copies && !missing)

@@ -1,6 +1,6 @@
-// Stores the places of a budget as a row of notes: one with all places, and then one for each batch
-// that has taken more. The file and the copies in a cluster have this format, and rows can be
-// joined in any order.
+// Stores the admitted series of a budget as a sequence of notes: one with all series, and then one
+// for each batch that has added more. The file and the copies in a cluster have this format, and
+// sequences can be joined in any order.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ class PlaceFile {
   // It fails if restoring them would take more than `room_bytes` of memory.
   Result<> read(int64_t now_ms, std::vector<Note>& out, uint64_t room_bytes = UINT64_MAX) const;
   Result<> append(std::string_view notes) const;
-  // The file stays as it is until the second call, which adds the notes that have come meanwhile.
+  // The file is unchanged until finish_rewrite(), which adds the notes that have come meanwhile.
   Result<> begin_rewrite(std::string_view notes) const;
   Result<> finish_rewrite(std::string_view later_notes) const;
 

@@ -41,7 +41,7 @@ class Receiver final : public MetricsReceiver, public CountTolerance {
  private:
   const SeriesStore& store_;
   const Logger logger_;
-  Counter samples_;  // It isn't in the registry, because a sender may keep the receiver for longer.
+  Counter samples_;  // Not in the registry, since a sender may keep the receiver for longer.
   Mutex mutex_;
   std::string format_ GUARDED_BY(mutex_);
 };
@@ -61,7 +61,7 @@ Result<> Receiver::receive(const MetricBatch& batch) {
     logger_.warn("unknown format, using text", {{"format", format}});
   }
   std::string text;
-  // The log cuts a value at half of this, and says so.
+  // The log truncates a value at half of this size, and says so.
   constexpr size_t text_bytes_max = 2 << 20;
   wire::write_exposition(text, batch, store_, style, text_bytes_max);
   logger_.info("received metrics", {{"metrics", text}});

@@ -4,7 +4,7 @@
 
 namespace alloy::prometheus::enrich {
 
-// No value has this byte: labels are UTF-8.
+// The values are separated by a byte that can't occur in them, since labels are UTF-8.
 std::string TargetTable::key_of(const std::vector<std::string>& names, const auto& labels) {
   std::string key;
   for (const std::string& name : names) {

@@ -1,4 +1,4 @@
-// The targets that metrics are enriched from, by the values that metrics are matched with.
+// The targets that enrich metrics, indexed by the label values that metrics are matched on.
 #pragma once
 
 #include <map>
@@ -13,8 +13,8 @@ namespace alloy::prometheus::enrich {
 
 class TargetTable {
  public:
-  // `match` says which label of a target has to equal which label of a metric, all of them and none
-  // empty. `copied` labels go over to the metric; empty: all. Of targets that match the same, the
+  // `match` pairs target labels with metric labels, which must all be equal and not empty. The
+  // `copied` labels are added to the metric; an empty list means all. If several targets match, the
   // last one counts.
   TargetTable(const TargetList& targets, const std::map<std::string, std::string>& match,
               std::vector<std::string> copied);
@@ -24,7 +24,7 @@ class TargetTable {
   size_t size() const { return targets_.size(); }
 
  private:
-  // Empty if a label is missing.
+  // Joins the values of the named labels. The key is empty if a label is missing.
   static std::string key_of(const std::vector<std::string>& names, const auto& labels);
 
   std::vector<std::string> metric_labels_;

@@ -22,7 +22,7 @@ namespace {
 using wire::RemoteWriteProtocol;
 using Request = wire::WriteRequest;
 
-constexpr size_t body_bytes_max = size_t{32} << 20;  // Packed and unpacked, as in Prometheus.
+constexpr size_t body_bytes_max = size_t{32} << 20;  // Compressed or not, as in Prometheus.
 // Samples further ahead of the clock than this are refused.
 constexpr Duration ahead_max = 10min;
 // The maximum number of problems in a response and in the log messages of a request.
@@ -100,7 +100,7 @@ struct WriteHandler::Building {
   std::vector<SeriesRef> held;
   std::vector<Sample> samples;
   std::vector<HistogramSample> histograms;
-  std::deque<NativeHistogram> coarser;  // Than they came.
+  std::deque<NativeHistogram> coarser;  // Histograms whose resolution was reduced.
   std::vector<Exemplar> exemplars;
   std::deque<std::vector<Label>> exemplar_labels;
   std::vector<CreatedTimestamp> created;
@@ -111,7 +111,7 @@ struct WriteHandler::Building {
   std::string problems;
   bool is_out_of_bounds = false;
   std::string first_problem;  // The problem of a single item.
-  bool needs_items = false;   // Series without any are refused.
+  bool needs_items = false;   // Series without samples or histograms are refused.
 
   MetricBatch batch() const {
     return {.samples = samples,
@@ -166,7 +166,7 @@ Task<net::ServerResponse> WriteHandler::answer(std::shared_ptr<WriteHandler> sel
                          "is acceptable",
                          encoding));
   }
-  // Before anything is made of the body, as the specification of 2.0 wants it.
+  // The content type is checked before the body is decoded, as remote write 2.0 requires.
   const auto protocol = protocol_of(request.headers.get("Content-Type"));
   if (!protocol) {
     self->logger_.error("Error decoding remote write request", {{"err", protocol.error()}});
@@ -247,14 +247,14 @@ net::ServerResponse WriteHandler::store(const wire::WriteRequest& request,
   invalid_.add(static_cast<double>(out.invalid));
 
   net::ServerResponse response{.status = 204};
-  // 1.0 knows no answer for a part of a request, except for series that are no series.
+  // Remote write 1.0 can't report a partial failure, other than for series with invalid labels.
   if (!is_v2 && out.is_out_of_bounds) return net::text_response(400, out.first_problem);
-  // Also when nothing is left, as Grafana Alloy does: who looks at prometheus.echo sees that.
+  // As in Grafana Alloy, even an empty batch is passed on, which prometheus.echo shows.
   MetricBatch batch = out.batch();
   batch.delivery = std::move(delivery);
   if (const auto passed = fanout_.receive(batch); !passed) {
     logger_.error("Error while storing the remote write request", {{"err", passed.error()}});
-    // A sender would repeat a request that is too large for ever, and send nothing else.
+    // Too large a request gets 413, or the sender would retry it for ever and send nothing else.
     return net::text_response(passed.error().is_too_large() ? 413 : 500,
                               list_errors(passed.error().message()));
   }
@@ -279,7 +279,7 @@ void WriteHandler::refuse(std::string problem, const Request::Series& series, Bu
   out.problems += problem;
 }
 
-// False: the series can't be taken; it has been said why.
+// Returns false if the series is invalid, in which case the reason has been reported.
 bool WriteHandler::take_labels(const wire::WriteRequest& request, const Request::Series& series,
                                Building& out) {
   const auto labels = request.labels(series.labels);
@@ -380,7 +380,7 @@ void WriteHandler::take_exemplars(const wire::WriteRequest& request, const Reque
       refuse_exemplar(exemplar.problem, out);
       continue;
     }
-    // The request is fine all the same.
+    // An exemplar from the future is dropped without failing the request.
     if (exemplar.timestamp_ms > out.time_max_ms) {
       log(LogLevel::error, "Exemplar dropped", "its time is too far in the future", out);
       continue;

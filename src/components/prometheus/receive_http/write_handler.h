@@ -22,7 +22,7 @@ class WriteHandler {
 
   // Takes effect with the next request.
   void configure(const Arguments& arguments);
-  // Takes nothing any more.
+  // Refuses all further requests.
   void close();
   // Lets go of series that have not come for long.
   void sweep() { keeper_.sweep(); }

@@ -20,12 +20,12 @@ class Receiver final : public outgoing::SamplesRelay {
   Receiver(const Options& component, SeriesStore& store);
 
   void configure(RelabelRulesPointer rules, std::vector<MetricsReceiverPointer> forward_to);
-  // Gives up results that were not asked for since the call before the last.
+  // Forgets the cached results that haven't been used since the call before the last.
   void forget_unused();
   // The effects of each rule on series so far, and the number of remembered series.
   struct Cardinality {
     std::vector<RelabelRule> rules;
-    std::vector<RelabelCache::RuleCounts> counts;  // One a rule.
+    std::vector<RelabelCache::RuleCounts> counts;  // One entry per rule.
     size_t series = 0;
   };
   Cardinality cardinality();
@@ -46,8 +46,8 @@ class Receiver final : public outgoing::SamplesRelay {
   RelabelCache cache_ GUARDED_BY(mutex_);
   RelabelRulesPointer rules_ GUARDED_BY(mutex_);
   size_t in_flight_ GUARDED_BY(mutex_) = 0;          // Batches whose series must stay valid.
-  RelabelCache::Counts counted_ GUARDED_BY(mutex_);  // The part that the counters already include.
-  // One for each thread that is in receive().
+  RelabelCache::Counts counted_ GUARDED_BY(mutex_);  // The counts already added to the metrics.
+  // Reusable buffers. Each thread that is in receive() takes one.
   std::vector<std::unique_ptr<MappedBatch>> free_ GUARDED_BY(mutex_);
 };
 

@@ -103,7 +103,7 @@ class Relabel final : public ComponentWith<Arguments, Exports> {
   std::optional<Described> debug_info() const override;
 
  private:
-  std::shared_ptr<Receiver> receiver_;  // Made by the first update(), and never another.
+  std::shared_ptr<Receiver> receiver_;  // Created by the first update(), and never replaced.
   Duration unused_max_ = unused_max_default;
 };
 

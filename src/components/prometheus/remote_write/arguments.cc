@@ -107,7 +107,7 @@ Result<> CollectorRules::validate() const {
   for (const std::string& name : cipher_suites)
     if (net::is_weak_cipher(name) && !include_insecure_cipher_suites)
       return invalid("invalid TLS cipher suite: " + quote(name));
-  // After a change of such a file, the backlog of one tenant would go to another.
+  // If a header file named the tenant, a change would send one tenant's backlog to another.
   for (const auto& [header, path] : header_files) {
     outgoing::DestinationIdentity named;
     named.add_header(header, path);

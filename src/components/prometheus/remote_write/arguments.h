@@ -322,7 +322,7 @@ struct EndpointArguments {
 };
 
 struct WalArguments {
-  static constexpr Duration max_keepalive_time_default = 8h;  // In Grafana Alloy.
+  static constexpr Duration max_keepalive_time_default = 8h;  // Grafana Alloy's default.
 
   Duration truncate_frequency = 2h;
   Duration min_keepalive_time = 5min;

@@ -17,9 +17,9 @@ namespace alloy::prometheus::remote_write {
 // The validated settings of an endpoint.
 struct EndpointPlan {
   outgoing::EndpointIdentity identity;
-  std::string remote_name;  // In metrics and logs.
+  std::string remote_name;  // The endpoint's name in metrics and logs.
   EncodingSettings settings;
-  std::shared_ptr<outgoing::Destination> destination;  // Without its observer.
+  std::shared_ptr<outgoing::Destination> destination;  // The destination has no observer yet.
   QueueArguments queue;
   std::string tenant_header = std::string(tenant_header_default);
 };
@@ -27,7 +27,7 @@ struct EndpointPlan {
 // Says in the headers of a request which protocol it speaks.
 void set_protocol(net::Headers& headers, Protocol protocol);
 
-// Fails for what can't be honoured.
+// Validates an endpoint's arguments. Fails for settings that can't be honoured.
 Result<EndpointPlan> plan_endpoint(const EndpointArguments& arguments,
                                    const std::map<std::string, std::string>& external_labels,
                                    const Identity& identity, Stability stability_min,

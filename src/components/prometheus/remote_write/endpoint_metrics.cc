@@ -143,7 +143,7 @@ void EndpointMetrics::make_gauges() {
         setting(&QueueArguments::max_samples_per_send));
 }
 
-// Series of the counters of drops appear when there is something to count, as in Grafana Alloy.
+// The series of the drop counters only appear after the first drop, as in Grafana Alloy.
 void EndpointMetrics::collect_drops() {
   registry_.collector([weak = std::weak_ptr(view_), base = labels()](MetricFamilies& families) {
     const auto view = weak.lock();

@@ -19,7 +19,7 @@ class EndpointView {
  public:
   void set(std::shared_ptr<Outbox> outbox, std::shared_ptr<outgoing::QueueStore> store,
            std::string key, QueueArguments queue);
-  // Waiting or on their way.
+  // Returns the number of items that are queued or being sent.
   queue::Counts pending() const;
   // Returns the total for all outboxes since the endpoint began.
   Outbox::Dropped dropped() const;
@@ -33,7 +33,7 @@ class EndpointView {
   std::atomic<size_t> shards_ = 1;
   mutable Mutex mutex_;
   std::shared_ptr<Outbox> outbox_ GUARDED_BY(mutex_);
-  Outbox::Dropped before_ GUARDED_BY(mutex_);  // From earlier outboxes.
+  Outbox::Dropped before_ GUARDED_BY(mutex_);  // The drops of earlier outboxes.
   // The count of the current outbox when the endpoint joined it.
   Outbox::Dropped at_joining_ GUARDED_BY(mutex_);
   QueueArguments queue_ GUARDED_BY(mutex_);
@@ -41,7 +41,7 @@ class EndpointView {
   std::string key_ GUARDED_BY(mutex_);
 };
 
-// Registers everything, and takes it back when destroyed.
+// Registers the metrics of an endpoint, and unregisters them when it is destroyed.
 class EndpointMetrics {
  public:
   EndpointMetrics(MetricRegistry& registry, std::string name, std::string url);
@@ -58,7 +58,7 @@ class EndpointMetrics {
   EndpointView& view() { return *view_; }
 
  private:
-  // One for samples, exemplars and histograms each.
+  // One counter each for samples, exemplars and histograms.
   using PerKind = std::array<Counter*, 3>;
 
   static void add(const PerKind& counters, const queue::Counts& counts);
@@ -73,7 +73,7 @@ class EndpointMetrics {
   std::string name_;
   std::string url_;
   const std::shared_ptr<EndpointView> view_ = std::make_shared<EndpointView>();
-  Mutex dropping_;  // Several requests may add to the following at a time.
+  Mutex dropping_;  // Guards the following, which several requests may add to at once.
   std::vector<std::pair<std::string, MetricLabels>> registered_ GUARDED_BY(dropping_);
   PerKind sent_;
   PerKind failed_;

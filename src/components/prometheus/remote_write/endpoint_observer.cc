@@ -99,9 +99,9 @@ std::optional<outgoing::Answer> EndpointObserver::review(queue::Record& record,
   if (protocol_of(info) == Protocol::v1) return {};
   const auto reported = read_written_counts(response.headers);
   const queue::Counts written = reported.value_or(queue::Counts{});
-  // Mimir answers like this to the replica of a pair that isn't elected: it doesn't need the data.
+  // Mimir answers like this to the non-elected replica of an HA pair, whose data it doesn't need.
   if (response.status == 202 && reported == queue::Counts{}) return {};
-  // A receiver of 1.0 finds nothing in a request of 2.0, but may not mind.
+  // A 1.0 receiver sees a 2.0 request as empty, and may still answer with success.
   const bool understood_nothing =
       response.is_success() && !reported && info.total() != queue::Counts{};
   if (response.status == 415 || understood_nothing) {
@@ -117,7 +117,7 @@ std::optional<outgoing::Answer> EndpointObserver::review(queue::Record& record,
   }
   const bool is_partial = outgoing::answer_for_status(response.status).verdict == Verdict::refused;
   if (!response.is_success() && !is_partial) return {};
-  // It says what it took; the rest is lost.
+  // The endpoint reports how many items it has written; the rest are lost.
   const queue::Counts total = info.total();
   queue::Counts taken = {};
   for (size_t i = 0; i < queue::count_kinds; ++i) taken[i] = std::min(total[i], written[i]);

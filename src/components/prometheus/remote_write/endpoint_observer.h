@@ -39,8 +39,8 @@ class EndpointObserver final : public outgoing::HttpObserver {
   bool rewrite_as_v1(queue::Record& record);
 
   const std::shared_ptr<EndpointMetrics> metrics_;
-  const Protocol protocol_;        // The one whose headers requests have by themselves.
-  const Duration sample_age_max_;  // 0: no limit.
+  const Protocol protocol_;        // The protocol that the default headers of requests name.
+  const Duration sample_age_max_;  // 0 means no limit.
   const std::string tenant_header_;
   const ReplicaLabels replicas_;
   const std::string shown_url_;

@@ -5,11 +5,10 @@
 
 namespace alloy::prometheus::remote_write {
 
-// Called for many pairs, one right after the other, this takes hardly longer than for one, because
-// the processor waits for all of them at once. Whoever uses the first before asking for the next
-// waits for each.
+// Prefetches the text of a label pair. Many calls in a row take hardly longer than one, because the
+// CPU overlaps their cache misses. Using each text before fetching the next one loses that.
 inline void fetch_text(const LabelPool& pool, LabelId id) {
-  const std::string_view text = pool.encoded(id);  // Reads the beginning.
+  const std::string_view text = pool.encoded(id);  // This reads the first bytes.
   __builtin_prefetch(text.data() + text.size());
 }
 

@@ -8,7 +8,7 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// More than any real program has; what comes from outside must not grow without end.
+// No real program reaches these limits, which keep outside input from growing the table forever.
 constexpr size_t contents_max = 200'000;
 constexpr size_t metadata_bytes_max = 64 << 20;
 constexpr size_t content_bytes_max = 32 << 10;
@@ -62,9 +62,9 @@ void MetadataTable::forget_unused() {
 void MetadataTable::learn(std::span<const SeriesMetadata> metadata) {
   const SeriesMetadata* before = nullptr;
   const FamilyMetadata* content = nullptr;
-  bool has_forgotten = false;  // That copies all texts, however short the new ones are.
+  bool has_forgotten = false;  // forget_unused() copies all texts, so it runs once per batch.
   for (const SeriesMetadata& fresh : metadata) {
-    // The series of a family come together.
+    // The series of a family are adjacent, so their metadata is only looked up once.
     if (before == nullptr || before->metadata != fresh.metadata) {
       if (is_full() && news_ > contents_->size() / 4 && !std::exchange(has_forgotten, true))
         forget_unused();

@@ -1,4 +1,4 @@
-// The metadata of the series that came by.
+// Remembers the metadata of the series that have passed through the writer.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace alloy::prometheus::remote_write {
 class MetadataTable {
  public:
   void learn(std::span<const SeriesMetadata> metadata);
-  // Null if none is known.
+  // Returns the metadata of a series, or null if it is unknown.
   const FamilyMetadata* find(const Series& series) const {
     const Entry* entry = entries_.find(series.slot());
     return entry != nullptr && entry->generation == series.generation() ? entry->metadata : nullptr;
@@ -34,19 +34,18 @@ class MetadataTable {
     FamilyMetadata metadata;  // Points to the texts above.
   };
   struct Entry {
-    uint32_t generation = 0;  // That of the series in the slot; 0: none.
+    uint32_t generation = 0;  // The generation of the slot's series; 0 if there is none.
     const FamilyMetadata* metadata = nullptr;
   };
   const FamilyMetadata* intern(const FamilyMetadata& fresh);
   bool is_full() const;
   void forget_unused();
 
-  // Series share what says the same.
+  // Series with equal metadata share one entry.
   std::shared_ptr<std::deque<Content>> contents_ = std::make_shared<std::deque<Content>>();
-  // An open request compares addresses, so new contents mustn't get those of the last ones.
+  // The previous contents stay allocated, because an open request compares their addresses.
   std::shared_ptr<const void> former_contents_;
-  size_t news_ =
-      0;  // Counts the unknown contents since forget_unused(), which pay for the next one.
+  size_t news_ = 0;  // Counts new contents since forget_unused(), to amortize its next call.
   size_t text_bytes_ = 0;
   std::unordered_multimap<uint64_t, const FamilyMetadata*> by_hash_;
   SlotTable<Entry> entries_;

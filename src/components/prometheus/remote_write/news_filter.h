@@ -9,7 +9,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-// From any thread.
+// The class is thread-safe.
 class NewsFilter {
  public:
   explicit NewsFilter(SeriesStore& store) : exemplars_(store) {}
@@ -23,7 +23,7 @@ class NewsFilter {
     size_t too_old = 0;  // Samples and histograms that were left out.
   };
   MetricBatch filter(const MetricBatch& batch, Copies& copies);
-  // Forgets what has not been heard of since the last sweep.
+  // Forgets the series that haven't been seen since the last sweep.
   void sweep();
 
  private:

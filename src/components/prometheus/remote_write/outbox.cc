@@ -10,13 +10,13 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// A run of series is at most one of so many parts of a request, which may stay so much smaller than
-// it could be. Longer runs repeat more of themselves, and need less from the request.
+// A run fills at most 1/run_share of a request, so a request may stay smaller than its limit by
+// that much. Longer runs compress better on their own, and need less from the request.
 constexpr size_t run_share = 4;
-// Shorter ones are not worth it.
+// Shorter runs of series aren't worth encoding in advance.
 constexpr size_t run_size_min = 16;
 constexpr size_t run_size_max = 500;
-// More than there are threads that write at the same time.
+// The pool keeps more buffers than there are threads that write at the same time.
 constexpr size_t encoded_runs_kept = 16;
 
 size_t run_size(const EncodingSettings& settings) {
@@ -55,7 +55,7 @@ uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store,
   constexpr uint64_t no_replica = 0;
   constexpr uint64_t aggregation = 1;
   if (current_batch_facts().is_aggregated) return aggregation;
-  // The markers of gauges that a new rule replaces may race with the samples of another process.
+  // Staleness markers of gauges that a new rule replaces may race with another process's samples.
   const uint64_t markers = current_batch_facts().has_new_rules ? 2 : 0;
   const Series* const first = first_series_of(batch);
   if (first == nullptr) return no_replica;
@@ -80,7 +80,7 @@ class Outbox::Lane final : public outgoing::OpenRequest {
         settings_(settings) {}
 
   size_t items() const { return info_.counts[0] + info_.counts[1] + info_.counts[2]; }
-  // These items of one time were written.
+  // Counts written items that share one timestamp.
   void count(const queue::Counts& written, int64_t timestamp_ms) {
     for (size_t kind = 0; kind < written.size(); ++kind) {
       info_.counts[kind] += static_cast<uint32_t>(written[kind]);
@@ -90,7 +90,7 @@ class Outbox::Lane final : public outgoing::OpenRequest {
   }
   // Returns the required size of the file for the refused item.
   size_t bytes_wanted() const { return 2 * writer->bytes_wanted() + envelope_; }
-  // Each request repeats the metadata, so that may only take half of it.
+  // Adds a family's metadata. Each request repeats it, so it may fill only half of a request.
   void describe(std::string_view family, const FamilyMetadata& metadata) {
     const size_t bytes = family.size() + metadata.help.size() + metadata.unit.size();
     if (described_bytes_ + bytes > capacity_for(settings_.samples_max) / 2 ||
@@ -164,7 +164,7 @@ std::unique_ptr<outgoing::OpenRequest> Outbox::make_request(queue::OpenBatch::Op
   return std::make_unique<Lane>(std::move(options), settings_, store_.pool());
 }
 
-// The series to write, and for whom; null: it is dropped, and counted.
+// Returns the series to write, and sets its tenant. Counts a dropped one and returns null.
 const Series* Outbox::transform(const Series& series, size_t kind,
                                 const outgoing::TenantPointer*& tenant) {
   tenant = &nobody_;
@@ -272,7 +272,7 @@ bool Outbox::encode_run(SeriesRun& run, std::span<const Sample> samples, Encoded
 
 void Outbox::receive(const MetricBatch& batch) {
   if (!has_runs(batch)) return write_batch(batch, nullptr);
-  // Several threads can do this at the same time, so as much as possible is done here.
+  // Several threads can encode at once, so as much as possible is done before write_batch().
   const auto source = series_runs_.find(batch.source);
   const MutexLock lock(source->mutex);
   Encoded encoded = encode(batch, source->runs);
@@ -304,7 +304,7 @@ void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
   });
 }
 
-// The items keep their order, except that those of a crowded outbox are grouped by tenant.
+// Items keep their order, unless the outbox is crowded: then they are grouped by tenant.
 template <class Item, class Add>
 void Outbox::add_each(std::span<const Item> items, Add add) {
   // Series lie all over the memory, so they are fetched some items ahead.
@@ -349,7 +349,7 @@ void Outbox::write_runs(std::span<const Sample> samples, Encoded& encoded) {
   }
 }
 
-// A known run is joined with the request, the series of another are written one by one.
+// Adds a known run to the request as a whole. Other runs are written series by series.
 void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const EncodedRun& encoded) {
   run_metadata_.clear();
   if (!metadata_.empty()) {
@@ -382,7 +382,7 @@ void Outbox::write_each(SeriesRun& run, std::span<const Sample> samples) {
   run.sent = std::move(sent);
 }
 
-// False: nothing has been written.
+// Appends an encoded run to the lane's request. If it returns false, nothing was written.
 bool Outbox::join(Lane& lane, const SeriesRun& run, const EncodedRun& encoded) {
   if (encoded.bytes.empty()) return false;
   if (lane.items() + encoded.samples > settings_.samples_max) seal(lane);

@@ -31,14 +31,14 @@ class Outbox final : public outgoing::Outbox {
   // Counts data that never became part of a request.
   struct Dropped {
     queue::Counts by_relabelling = {};
-    uint64_t custom_bucket_histograms = 0;  // Protocol 1.0 doesn't support these.
+    uint64_t custom_bucket_histograms = 0;  // Protocol 1.0 can't carry such histograms.
     queue::Counts by_tenant = {};           // Series without a valid tenant.
   };
 
   Outbox(Options options, EncodingSettings settings);
   ~Outbox() override;
 
-  // From any thread. When it returns, the batch survives the process.
+  // It is thread-safe. Once it has returned, the batch survives a crash of the process.
   void receive(const MetricBatch& batch);
 
   Dropped dropped() const;
@@ -81,13 +81,13 @@ class Outbox final : public outgoing::Outbox {
   SeriesRuns series_runs_;
 
   RelabelCache cache_ GUARDED_BY(mutex_);
-  // Only used where metadata is sent, as is the following.
+  // The next two members are only used if metadata is sent.
   MetadataTable metadata_ GUARDED_BY(mutex_);
   BatchExtras extras_ GUARDED_BY(mutex_);
-  // For each sample of a run, or empty.
+  // The metadata for each sample of a run; the list may be empty.
   std::vector<const FamilyMetadata*> run_metadata_ GUARDED_BY(mutex_);
   std::optional<TenantTable> tenants_ GUARDED_BY(mutex_);
-  uint64_t origin_ GUARDED_BY(mutex_) = 0;  // That of the current batch.
+  uint64_t origin_ GUARDED_BY(mutex_) = 0;  // The origin of the current batch.
   SenderTurns turns_ GUARDED_BY(mutex_);
   Dropped dropped_ GUARDED_BY(mutex_);
   int64_t newest_timestamp_ms_ GUARDED_BY(mutex_) = 0;

@@ -10,7 +10,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-// Is called once, when the store has been opened.
+// Registers the queue metrics. Call it once, after the store has been opened.
 void add_queue_metrics(MetricRegistry& registry, const std::shared_ptr<outgoing::QueueStore>& store,
                        const std::shared_ptr<WriterInput>& input, Duration time_to_open);
 

@@ -10,7 +10,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-// From one thread at a time.
+// Only one thread at a time may use this class.
 class RecentExemplars {
  public:
   explicit RecentExemplars(SeriesStore& store) : store_(store) {}
@@ -18,7 +18,7 @@ class RecentExemplars {
   // Tells whether this exemplar is new, and remembers it. If it has no time of its own, the time of
   // its sample isn't considered.
   bool is_news(const Exemplar& exemplar);
-  // The series has ended.
+  // Forgets a series that has ended.
   void forget(const Series& series) {
     if (!last_.empty()) last_.erase(series.uid());
   }
@@ -30,8 +30,8 @@ class RecentExemplars {
     uint64_t hash = 0;  // The hash of the labels and the value.
     int64_t time_ms = 0;
     bool has_own_time = false;
-    bool is_recent = true;  // Asked for since the last sweep.
-    SeriesRef series;       // Held, so that the uid stays its own between two pushes.
+    bool is_recent = true;  // Whether the series had an exemplar since the last sweep.
+    SeriesRef series;       // This reference keeps the uid from changing between two pushes.
   };
 
   SeriesStore& store_;

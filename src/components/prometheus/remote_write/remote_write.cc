@@ -25,7 +25,7 @@ namespace {
 
 struct Endpoint : outgoing::RunningEndpoint<EndpointPlan, MetricBatch, Outbox> {
   std::shared_ptr<EndpointMetrics> metrics;
-  std::shared_ptr<outgoing::BacklogOrder> order;  // It is null without clustering.
+  std::shared_ptr<outgoing::BacklogOrder> order;  // Null unless clustering is on.
 };
 
 class RemoteWrite final : public ComponentWith<Arguments, Exports>,
@@ -59,14 +59,14 @@ class RemoteWrite final : public ComponentWith<Arguments, Exports>,
   SeriesStore& series_;
   std::shared_ptr<WriterInput> writer_input_;
   Executor& sending_;
-  // The metrics belong to a name and a URL, whichever endpoint has them.
+  // Metrics are keyed by name and URL, so a new endpoint with the same two continues them.
   std::map<std::pair<std::string, std::string>, std::shared_ptr<EndpointMetrics>> metrics_;
   outgoing::EndpointSet<Endpoint> endpoint_set_;
   WalArguments wal_;
   Event updated_;
 };
 
-// The page Cost must know the types that an aggregation in front of this writer would get.
+// The page "Cost" needs the metric types that an aggregation before this writer would see.
 void note_misleading_names(const MetricBatch& batch, const SeriesStore& store, cost::Meter& meter) {
   using enum cost::Table::Declared;
   Label name{metric_name_label, ""};
@@ -131,7 +131,7 @@ Task<> RemoteWrite::order_backlogs(StopToken stop) {
 // Forgets old series as often as Grafana Alloy truncates its log, and by the same age, because
 // dashboards show the number of active series.
 Task<> RemoteWrite::sweep_series(StopToken stop) {
-  constexpr Duration look_max = 5s;  // Another frequency takes effect soon.
+  constexpr Duration look_max = 5s;  // A changed frequency takes effect within this time.
   SteadyTime swept_at = clock().steady();
   while (!stop.stop_requested()) {
     co_await clock().sleep(std::min(wal_.truncate_frequency, look_max), stop);
@@ -163,7 +163,7 @@ Result<std::vector<EndpointPlan>> RemoteWrite::plan(const Arguments& arguments) 
   const Identity* identity = options().services.find<Identity>();
   std::vector<EndpointPlan> plans;
   for (const EndpointArguments& endpoint : arguments.endpoints) {
-    // Grafana Alloy refuses this, but an earlier release took it.
+    // Grafana Alloy refuses duplicate endpoints, but our earlier releases accepted them.
     if (&*std::ranges::find(arguments.endpoints, endpoint) != &endpoint) {
       logger().warn("two endpoints are the same, so their server gets everything twice",
                     {{"url", shown_url(endpoint.url)}});
@@ -217,13 +217,13 @@ void RemoteWrite::fill_in(Arguments& arguments) const {
   const auto* identity = options().services.find<Identity>();
   if (identity == nullptr || identity->uid.empty()) return;
   for (EndpointArguments& endpoint : arguments.endpoints) {
-    if (endpoint.headers.empty()) continue;  // Grafana Alloy sends them too, but shows nothing.
+    if (endpoint.headers.empty()) continue;  // Grafana Alloy sends the id, but doesn't show it.
     endpoint.headers.emplace("X-Agent-Id", identity->uid);
     endpoint.headers.emplace("X-Alloy-Id", identity->uid);
   }
 }
 
-// Series only go here, because a late request could take those of its endpoint's successor with it.
+// Metrics are only removed here, or a late request could remove those of a successor endpoint.
 void RemoteWrite::housekeep() {
   std::erase_if(metrics_, [](const auto& each) { return each.second.use_count() == 1; });
   for (const auto& endpoint : endpoint_set_.endpoints())

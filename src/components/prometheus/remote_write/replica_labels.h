@@ -1,5 +1,5 @@
-// The labels by which a backend recognises the senders of a pair. It stores their series once,
-// without the replica's label. The need for both labels is that of Mimir:
+// The labels by which a backend recognises the two senders of an HA pair. It stores their series
+// once, without the replica's label. Mimir requires both labels:
 // https://grafana.com/docs/mimir/latest/configure/configure-high-availability-deduplication/
 #pragma once
 

@@ -57,8 +57,8 @@ void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) 
   std::vector<std::string_view> symbols;
   for (ProtobufReader in(*request); is_v2 && in.next();)
     if (in.field() == symbols_field) symbols.push_back(in.bytes());
-  // The references of version 2.0 mean something else in each request, and so do the same labels
-  // once `replica_label` is set.
+  // Equal bytes only mean equal labels in 1.0 without `replica_label`: the references of 2.0 differ
+  // from request to request.
   const bool repeats_labels = !is_v2 && replicas_ == ReplicaLabels();
   std::vector<Label> read;
   cost::Part{*request}.divide(series_field, [&](const cost::Part& series) {
@@ -70,7 +70,7 @@ void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) 
       is_v2 ? add_referenced_labels(in.bytes(), symbols, read)
             : read.push_back(cost::label_in(in.bytes()));
     }
-    // The label stays, because a rule in front of the writer must know of it.
+    // Only the replica label's value is masked: a rule before the writer must know of the label.
     if (replicas_.is_replica(read))
       std::ranges::find(read, std::string_view(replicas_.replica), &Label::name)->value = "(any)";
     cost::Tally::Level level(tally);

@@ -17,7 +17,7 @@ class SenderTurns {
   uint64_t origin_of(uint64_t sender, const queue::Log& log, SteadyTime now) {
     if (std::exchange(last_sender_, sender) != sender) {
       const SteadyTime earliest = now - turns_at_once * time_per_turn;
-      // Turns that are refused count too, so that busy senders stay together.
+      // Refused turns use up time too, so that busy senders keep sharing their requests.
       used_until_ = log.is_drained() ? earliest
                                      : std::clamp(used_until_ + time_per_turn, earliest,
                                                   now + turns_at_once * time_per_turn);
@@ -27,7 +27,7 @@ class SenderTurns {
 
  private:
   static constexpr int turns_at_once = 128;
-  // Shared requests leave as often as this anyway.
+  // Requests that senders share are sent this often anyway.
   static constexpr Duration time_per_turn = 100ms;
 
   uint64_t last_sender_ = 0;

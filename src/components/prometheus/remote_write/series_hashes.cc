@@ -22,7 +22,7 @@ std::vector<uint64_t> hashes_of_v1(std::string_view request) {
   return hashes;
 }
 
-// The numbers of symbols differ from request to request, so their texts count.
+// Symbol numbers differ from request to request, so the texts of the symbols are hashed.
 std::vector<uint64_t> hashes_of_v2(std::string_view request) {
   constexpr uint32_t symbols_field = 4;
   constexpr uint32_t timeseries_field = 5;

@@ -46,7 +46,7 @@ void SeriesTracker::see(const MetricBatch& batch) {
     see(*sample.series, sample.timestamp_ms, is_stale_marker(sample.histogram->sum));
 }
 
-// The series of the entry, if there is one, has ended.
+// Replaces an entry, and counts the series that it held, if any, as removed.
 void SeriesTracker::replace(Entry& entry, Entry next, bool ended) {
   if (entry.mark != 0) {
     ++counts_.removed;

@@ -14,11 +14,11 @@ namespace alloy::prometheus::remote_write {
 class KnowsActiveSeries {
  public:
   virtual ~KnowsActiveSeries() = default;
-  // It may be called from any thread, and asks other components nothing else.
+  // It may be called from any thread, and may call nothing but is_active() on other components.
   virtual bool is_active(const Series& series) = 0;
 };
 
-// Returns false unless all of the receivers know that.
+// Returns true only if all of the receivers know that the series is active.
 bool is_active_in(std::span<const MetricsReceiverPointer> receivers, const Series& series);
 
 class SeriesTracker {
@@ -29,9 +29,9 @@ class SeriesTracker {
     uint64_t removed = 0;
   };
 
-  // From any thread.
+  // Notes the series of a batch. It is thread-safe.
   void see(const MetricBatch& batch);
-  // Series whose last sample is older become inactive. The next sweep counts them as removed.
+  // Series without a sample since `oldest_ms` become inactive. The next sweep counts their removal.
   void sweep(int64_t oldest_ms);
   Counts counts() const;
   bool is_active(const Series& series) const;
@@ -40,7 +40,7 @@ class SeriesTracker {
   // There is an entry for each of millions of series, so it has only the lowest bits of both
   // numbers. An error would only show in the counts, or cause a needless staleness marker.
   struct Entry {
-    uint32_t mark : 8 = 0;        // It is made from the generation of the series; 0: there is none.
+    uint32_t mark : 8 = 0;        // Derived from the series' generation; 0 marks an empty entry.
     uint32_t last_tick : 24 = 0;  // The time of its last sample.
   };
   void see(const Series& series, int64_t time_ms, bool ended) REQUIRES(mutex_);
@@ -48,7 +48,7 @@ class SeriesTracker {
 
   mutable Mutex mutex_;
   SlotTable<Entry> entries_ GUARDED_BY(mutex_);
-  uint64_t inactive_ GUARDED_BY(mutex_) = 0;  // Not yet counted as removed.
+  uint64_t inactive_ GUARDED_BY(mutex_) = 0;  // Inactive series not yet counted as removed.
   Counts counts_ GUARDED_BY(mutex_);
 };
 

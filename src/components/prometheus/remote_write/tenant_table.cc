@@ -32,7 +32,7 @@ uint32_t TenantTable::number_of(const Series& series) {
 void TenantTable::sweep(bool and_unused) {
   stripped_.sweep(and_unused);
   if (!and_unused || known_.size() < tenants_max) return;
-  // A tenant that is in use is also in the list, or in an open request.
+  // A tenant that is in use has a second reference, from `tenants_` or an open request.
   std::erase_if(known_, [](const auto& each) { return each.second.tenant.use_count() == 1; });
   for (auto& [name, known] : known_) known.number.reset();
   tenants_.clear();
@@ -44,7 +44,7 @@ std::optional<TenantTable::Found> TenantTable::find(const Series& series) {
   if (entry.uid != series.uid()) entry = {series.uid(), number_of(series)};
   if (entry.tenant == refused) return std::nullopt;
   const Series* sent = settings_.keep_label ? &series : stripped_.find(series);
-  if (sent == nullptr) return std::nullopt;  // It had no other label.
+  if (sent == nullptr) return std::nullopt;  // The tenant was the series' only label.
   return Found{&tenants_[entry.tenant], sent};
 }
 

@@ -22,21 +22,21 @@ namespace alloy::prometheus::remote_write {
 // Not thread-safe.
 class TenantTable {
  public:
-  // More than any installation has; what comes from outside must not grow without end.
+  // No installation reaches this limit, which keeps outside input from growing the table forever.
   static constexpr size_t tenants_max = 10'000;
 
   TenantTable(SeriesStore& store, TenantSettings settings);
 
   struct Found {
     const outgoing::TenantPointer* tenant = nullptr;
-    const Series* series = nullptr;  // As it is sent: without the label, unless that stays.
+    const Series* series = nullptr;  // The series to send; it only has the label with `keep_label`.
   };
-  // Empty: the series has no valid tenant. The result is valid until the next call.
+  // Returns nothing if the series has no valid tenant. The result is valid until the next call.
   std::optional<Found> find(const Series& series);
 
-  // The series ended.
+  // Forgets a series that has ended.
   void forget(const Series& series) { stripped_.forget(series); }
-  // See RelabelCache. Unused tenants also make room for new ones.
+  // Sweeps like RelabelCache::sweep(), and also removes unused tenants if the table is full.
   void sweep(bool and_unused);
 
  private:
@@ -47,7 +47,7 @@ class TenantTable {
   };
   struct Known {
     outgoing::TenantPointer tenant;
-    std::optional<uint32_t> number;  // It has none if no series has come since the last sweep.
+    std::optional<uint32_t> number;  // Unset if the tenant had no series since the last sweep.
   };
 
   uint32_t number_of(const Series& series);

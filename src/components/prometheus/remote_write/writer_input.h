@@ -19,17 +19,17 @@ class WriterInput final : public outgoing::WriterInput<MetricBatch, Outbox>,
                           public outgoing::LeadsSamplesToDestinations,
                           public KnowsActiveSeries {
  public:
-  // `program` has the metrics that all components share; null: none.
+  // `program` is the registry of the metrics that all components share. It may be null.
   WriterInput(std::string name, SeriesStore& store, MetricRegistry& own, MetricRegistry* program);
 
   outgoing::OutputIdentity sample_destinations() const override { return destinations(); }
   bool is_active(const Series& series) override { return series_.is_active(series); }
-  // Shown every batch that comes in. Set before the first one does.
+  // The observer is called for every incoming batch. Set it before the first batch arrives.
   void set_observer(std::function<void(const MetricBatch&)> observer) {
     observer_ = std::move(observer);
   }
   SeriesTracker& series() { return series_; }
-  // Forgets the series whose last sample is older.
+  // Forgets the series whose last sample is older than `oldest_ms`.
   void sweep(int64_t oldest_ms);
 
  private:

@@ -142,7 +142,7 @@ struct Arguments {
         block<&T::clustering>("clustering", "How the nodes of a cluster share the targets."),
         block<&T::collector_rules>("collector_rules", "Scrapes as a Collector does.").ours());
   }
-  // Also fills in what depends on other arguments.
+  // Checks the arguments, and fills in those that depend on others.
   Result<> validate();
   std::vector<FieldError> check_strictly() const { return check_addresses(targets); }
 

@@ -43,7 +43,7 @@ class BufferPool {
   Lease borrow() {
     const MutexLock lock(mutex_);
     if (free_.empty()) return {*this, std::make_unique<T>()};
-    // The one that this thread has used last is probably still in the cache of its core.
+    // The buffer that this thread has used last is probably still in the cache of its core.
     const auto own =
         std::ranges::find(free_.rbegin(), free_.rend(), std::this_thread::get_id(), &Free::user);
     const auto chosen = std::prev(own != free_.rend() ? own.base() : free_.end());
@@ -52,7 +52,7 @@ class BufferPool {
     return {*this, std::move(buffer)};
   }
 
-  // Lets go of what is more than was needed lately. Called now and then.
+  // Frees the buffer memory that wasn't needed lately. It is called periodically.
   void tidy() {
     const MutexLock lock(mutex_);
     turn_period();
@@ -84,7 +84,7 @@ class BufferPool {
   void turn_period() REQUIRES(mutex_) {
     const SteadyTime now = clock_.steady();
     if (now - period_begin_ < period) return;
-    // Nobody has come by for two periods or more: what was needed then is no measure.
+    // After two or more idle periods, the earlier demand no longer counts.
     largest_before_ = now - period_begin_ < 2 * period ? largest_ : 0;
     largest_ = 0;
     period_begin_ = now;

@@ -68,7 +68,7 @@ std::optional<NativeHistogram> ClassicHistogram::convert() const {
   double before = 0;
   bool are_whole = is_whole(total);
   for (const Bucket& bucket : buckets) {
-    // Neither falling nor NaN.
+    // This check rejects both falling counts and NaN.
     if (!(bucket.count >= before)) return std::nullopt;
     counts.push_back(bucket.count - before);
     before = bucket.count;

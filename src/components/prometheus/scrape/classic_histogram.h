@@ -27,13 +27,13 @@ class ClassicHistogram {
   void set_sum(double sum) { sum_ = sum; }
   void set_count(double count) { count_ = count; }
 
-  // Empty when counts fall from bucket to bucket or don't agree with the total.
+  // Returns nothing if the counts fall from bucket to bucket or don't agree with the total.
   std::optional<NativeHistogram> convert() const;
 
-  // Further data, as views into the body.
+  // Further data about the histogram. Its texts are views into the scraped body.
   std::string_view family;
-  uint64_t group = 0;                   // The group for start times.
-  std::vector<wire::RawLabel> labels;   // Without `le`.
+  uint64_t group = 0;                   // The hash that StartTimes groups the lines by.
+  std::vector<wire::RawLabel> labels;   // The histogram's labels, without `le`.
   std::optional<int64_t> timestamp_ms;  // The timestamp of the last line.
   std::vector<wire::RawExemplar> exemplars;
 

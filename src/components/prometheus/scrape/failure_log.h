@@ -19,7 +19,7 @@ class FailureLog {
   FailureLog(const FailureLog&) = delete;
   FailureLog& operator=(const FailureLog&) = delete;
 
-  // From any thread. A line that can't be written is lost.
+  // It is thread-safe. A line that can't be written is lost.
   void write(WallTime time, std::string_view job, std::string_view url, std::string_view error);
 
  private:

@@ -10,7 +10,7 @@
 namespace alloy::prometheus::scrape {
 
 constexpr size_t families_max = 200'000;
-// Usual targets are spared the memory of a table.
+// Up to this many families are searched linearly, which spares most targets a table.
 constexpr size_t searched_max = 512;
 
 void FamilyCache::begin(size_t body_bytes) {
@@ -57,7 +57,7 @@ void FamilyCache::set_type(std::string_view family, FamilyType type) {
 
 void FamilyCache::set_help(std::string_view family, std::string_view help) {
   Family& entry = find_or_add(family);
-  // Receivers read it for each series.
+  // The help text is limited, because receivers read it for each series.
   constexpr size_t help_bytes_max = 16 << 10;
   std::string cut;
   if (help.size() > help_bytes_max) help = cut = abridged(help, help_bytes_max);

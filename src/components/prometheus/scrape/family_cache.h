@@ -13,16 +13,16 @@ namespace alloy::prometheus::scrape {
 
 class FamilyCache {
  public:
-  // Forgets everything if most of it can't be in a response of this size.
+  // Starts a scrape. Clears the cache if most of it can't be in a response of this size.
   void begin(size_t body_bytes);
-  // Each makes this family the one at hand.
+  // Each of these setters also makes `family` the current family.
   void set_type(std::string_view family, FamilyType type);
   void set_help(std::string_view family, std::string_view help);
   void set_unit(std::string_view family, std::string_view unit);
 
-  // The place of the family at hand; it keeps it.
+  // Returns the index of the current family. A family keeps its index.
   size_t current() const { return position_; }
-  // Valid until the next change.
+  // The result is valid until the cache is next changed.
   FamilyMetadata metadata(size_t place) const;
   // Tells whether a series with this name belongs to the family.
   bool has_series(size_t place, std::string_view name) const;
@@ -48,15 +48,15 @@ class FamilyCache {
     std::string help;
     std::string unit;
     uint32_t version = 1;  // Counts changes.
-    uint32_t telling = 0;  // Versions, or 0: none.
+    uint32_t telling = 0;  // This and `told` hold a `version`, or 0 for none.
     uint32_t told = 0;
   };
-  // Returns size() if there is none.
+  // Returns the index of the family with this name, or size() if there is none.
   size_t place_of(std::string_view name) const;
   Family& find_or_add(std::string_view name);
 
-  std::vector<Family> families_;  // In the order in which they were first seen.
-  std::map<std::string, size_t, std::less<>> places_;  // It has all but the first families.
+  std::vector<Family> families_;  // The families in the order of their first appearance.
+  std::map<std::string, size_t, std::less<>> places_;  // Indexes all families but the first ones.
   size_t position_ = 0;  // The position of the current family. The next one usually follows it.
   bool has_new_type_ = false;
   // Series of one name follow each other, so find_of_series() remembers its last answer.

@@ -20,7 +20,7 @@ constexpr MemoryShare shown_labels_share{.parts = 16, .bytes_max = 128 << 20};
 // A line takes this much in the store, the cache and the batch, besides its text.
 constexpr size_t line_bytes = 200;
 
-// Protobuf as text, anything else as it is.
+// Converts a protobuf body to text, and leaves other formats as they are.
 Result<wire::TextFormat> make_readable(const LoopSettings& settings, std::string_view content_type,
                                        IngestScratch& scratch, std::string& body) {
   TRY(const auto format, body_format(content_type, settings.fallback_protocol));
@@ -58,7 +58,7 @@ Result<> take_in(const ScrapeTarget& target, const LoopSettings& settings,
   IngestScratch scratch;
   scratch.clear();
   TRY(const auto format, make_readable(settings, answer.content_type, scratch, body));
-  // Scrapes give way once memory has run out, and a look at a target must not cost their data.
+  // Scrapes are dropped once memory runs out, and previewing a target must not cause that.
   PageMemory memory(services.memory);
   const auto lines = static_cast<size_t>(std::ranges::count(body, '\n'));
   if (!memory.promise(body.size() + lines * line_bytes)) return fail(memory.reason());

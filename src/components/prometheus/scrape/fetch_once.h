@@ -9,7 +9,7 @@
 
 namespace alloy::prometheus::scrape {
 
-// They belong to the program, so they outlive a scraper that is removed during the fetch.
+// These services belong to the program, so they outlive a scraper removed during the fetch.
 struct FetchServices {
   SeriesStore& store;
   Clock& clock;

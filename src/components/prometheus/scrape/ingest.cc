@@ -1,4 +1,4 @@
-// From the lines of an exposition to a batch.
+// Turns the lines of an exposition into a batch.
 #include "components/prometheus/scrape/ingest.h"
 
 #include <algorithm>
@@ -260,7 +260,7 @@ Result<SeriesCache::Entry*> Ingest::read_new(const Line& line, IngestScratch& sc
   add_target_labels(scratch);
   if (!relabel(scratch.builder)) return &cache_.add(line.text, stand_in());
   TRY(check_labels(scratch.builder.labels(), counts));
-  // The limit is there to keep an explosion of series out of memory, so these are only counted.
+  // The limit keeps an explosion of series out of memory, so lines beyond it are only counted.
   if (counts.sample_limit_exceeded) return &uncached_;
   SeriesRef series = store_.intern(scratch.builder.labels());
   return &cache_.add(line.text, *series.detach());
@@ -292,7 +292,7 @@ Result<> Ingest::collect_labels(const Line& line, IngestScratch& scratch) {
   return {};
 }
 
-// With type_and_unit_labels, what the family says replaces labels of those names.
+// With type_and_unit_labels, the family's metadata replaces labels of the same names.
 bool Ingest::is_overridden(std::string_view name) const {
   if (!settings_.type_and_unit_labels || !name.starts_with("__")) return false;
   return name == metric_name_label || (name == "__type__" && type_ != FamilyType::unknown) ||
@@ -304,7 +304,7 @@ void Ingest::add_target_labels(IngestScratch& scratch) const {
   std::vector<Label> conflicting;
   for (size_t i = 0; i < target_labels_.size(); ++i) {
     const Label label = target_labels_[i];
-    // An empty label says that the series shall not have the target's.
+    // With honor_labels, even an empty scraped label suppresses the target's label.
     if (settings_.honor_labels && has_label(scratch.labels, label.name)) {
       continue;
     }
@@ -325,13 +325,13 @@ void Ingest::add_target_labels(IngestScratch& scratch) const {
   }
 }
 
-// False: the series is dropped.
+// Applies the relabel rules. Returns false if they drop the series.
 bool Ingest::relabel(LabelBuilder& labels) const {
   return settings_.relabel_rules == nullptr ||
          settings_.relabel_rules->apply(labels, settings_.names);
 }
 
-// The cache keeps a reference for each line that is dropped.
+// Returns a placeholder series, because the cache needs a reference for dropped lines too.
 const Series& Ingest::stand_in() {
   if (!dropped_) {
     const Label labels[] = {{"__dropped__", "true"}};
@@ -353,7 +353,7 @@ wire::NativeLine* Ingest::next_native(const wire::ExpositionParser& parser,
   return nullptr;
 }
 
-// Makes a histogram as coarse as the limits want it; false: it can't be taken.
+// Lowers a histogram's resolution to fit the limits. Returns false if it must be refused.
 bool Ingest::limit_buckets(NativeHistogram& histogram, IngestCounts& counts) const {
   histogram.reduce_to(settings_.schema_max);
   if (settings_.bucket_limit > 0 && !histogram.reduce_buckets_to(settings_.bucket_limit)) {
@@ -369,7 +369,7 @@ bool Ingest::limit_buckets(NativeHistogram& histogram, IngestCounts& counts) con
   return false;
 }
 
-// The time of a sample, unless it has to be left out.
+// Returns the timestamp of a sample, or nothing if the sample has to be left out.
 std::optional<int64_t> Ingest::admit(SeriesCache::Entry& entry, std::optional<int64_t> own_time,
                                      int64_t time_ms, const IngestScratch& scratch,
                                      IngestCounts& counts) {
@@ -399,13 +399,13 @@ std::optional<int64_t> Ingest::admit(SeriesCache::Entry& entry, std::optional<in
 void Ingest::note_age(int64_t own_time_ms, int64_t time_ms, IngestScratch& scratch) const {
   if (own_time_ms >= settings_.oldest_sample_ms) [[likely]]
     return;
-  // A scrape from before that means that the clock has been set back since the start.
+  // If the scrape itself is before that limit, the clock has been set back since the start.
   const int64_t begin = time_ms < settings_.oldest_sample_ms ? time_ms - sample_late_max_ms
                                                              : settings_.oldest_sample_ms;
   if (own_time_ms < begin) scratch.news_begin_ms = begin;
 }
 
-// The sample of this series goes on.
+// Is called for each sample that is passed on, and counts its series if that is new.
 void Ingest::count_added(SeriesCache::Entry& entry, IngestScratch& scratch, IngestCounts& counts) {
   if (entry.is_counted && !tells_family_) [[likely]]
     return;
@@ -425,7 +425,7 @@ void Ingest::count_added(SeriesCache::Entry& entry, IngestScratch& scratch, Inge
   scratch.added.push_back(&series);
 }
 
-// False: the whole scrape fails, see counts.histogram_problem.
+// Returns false if the whole scrape fails; counts.histogram_problem then has the reason.
 bool Ingest::take_sample(SeriesCache::Entry& entry, const wire::ExpositionParser& parser,
                          int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
   const auto time = admit(entry, parser.timestamp_ms(), time_ms, scratch, counts);
@@ -452,7 +452,7 @@ void Ingest::take_exemplars(const Series& series, std::vector<RawExemplar>& exem
     return std::pair(exemplar.timestamp_ms, exemplar.value);
   });
   for (const RawExemplar& exemplar : exemplars) {
-    // Without a time there is no telling what is new.
+    // Exemplars without a timestamp are skipped, since new ones can't be told from repeats.
     if (exemplar.timestamp_ms) take_exemplar(series, exemplar, *exemplar.timestamp_ms, scratch);
   }
 }

@@ -38,12 +38,12 @@ struct IngestSettings {
   bool finds_scattered_families = false;  // Other families may stand between a TYPE and its series.
   bool type_and_unit_labels = false;
   bool convert_classic_histograms = false;
-  bool keep_classic_histograms = false;  // Besides the converted ones.
-  bool zero_samples = false;             // From start times.
-  int64_t oldest_start_ms = 0;           // Earlier starts are not news.
+  bool keep_classic_histograms = false;  // Whether classic histograms stay after conversion.
+  bool zero_samples = false;             // Whether start times become samples of zero.
+  int64_t oldest_start_ms = 0;           // Earlier start times don't count as new.
   int64_t oldest_sample_ms = INT64_MIN;  // Older samples aren't passed on.
   LabelNameRules names = LabelNameRules::legacy;
-  // Zero: no limit.
+  // In the following limits, zero means unlimited.
   size_t sample_limit = 0;
   size_t label_limit = 0;
   size_t label_name_length_limit = 0;
@@ -59,15 +59,15 @@ struct IngestSettings {
 struct IngestCounts {
   size_t samples = 0;  // Lines with a sample.
   size_t after_relabeling = 0;
-  size_t series_added = 0;   // New since the last scrape.
-  size_t duplicates = 0;     // Left out: the series stood further up, both without a timestamp.
-  size_t out_of_bounds = 0;  // Left out: too far in the future.
-  size_t inconvertible = 0;  // Left out: classic histograms that contradict themselves.
+  size_t series_added = 0;   // Series that are new since the last scrape.
+  size_t duplicates = 0;     // Skipped repeats of a series, where neither line has a timestamp.
+  size_t out_of_bounds = 0;  // Samples skipped for being too far in the future.
+  size_t inconvertible = 0;  // Classic histograms skipped for being inconsistent.
   size_t surplus_lines = 0;  // Lines of metadata, and those that repeat a series.
   bool bucket_limit_exceeded = false;
   bool label_limit_exceeded = false;
   bool sample_limit_exceeded = false;
-  bool lacks_memory = false;      // It was given up, and everything about the target forgotten.
+  bool lacks_memory = false;      // Set if the scrape was aborted and the target's state dropped.
   std::string histogram_problem;  // The error in a native histogram, or empty.
 };
 
@@ -82,21 +82,21 @@ struct IngestScratch {
   std::vector<const Series*> added;
   DeclaredTypes types;
 
-  std::deque<NativeHistogram> converted;  // Made from classic ones.
+  std::deque<NativeHistogram> converted;  // Native histograms made from classic ones.
   std::vector<CreatedTimestamp> zeros;    // Samples of zero that are still to be added.
   std::vector<CreatedTimestamp> histogram_zeros;
-  std::vector<std::pair<const Series*, size_t>> described;  // Places of their families.
+  std::vector<std::pair<const Series*, size_t>> described;  // Series with their family's index.
   // The range in exemplar_labels for each exemplar.
   std::vector<std::pair<size_t, size_t>> exemplar_ranges;
   std::vector<Label> exemplar_labels;
   std::vector<Label> labels;
   LabelBuilder builder;
-  LabelBuilder text;                      // Keeps what had to be unescaped.
-  std::string rewritten;                  // The text of a body that was none.
+  LabelBuilder text;                      // Owns the unescaped texts.
+  std::string rewritten;                  // The text form of a protobuf body.
   std::vector<wire::NativeLine> natives;  // The native histograms in the body, in order.
   size_t natives_taken = 0;
-  std::optional<Error> body_error;    // The error in the body that its text doesn't show.
-  int64_t news_begin_ms = INT64_MIN;  // As in MetricBatch; set where something is older.
+  std::optional<Error> body_error;    // An error in the body that its text form doesn't show.
+  int64_t news_begin_ms = INT64_MIN;  // See MetricBatch. It is only set if a sample is older.
 
   void clear();
   MetricBatch batch() const {
@@ -109,7 +109,7 @@ struct IngestScratch {
   }
 };
 
-// For BufferPool.
+// BufferPool measures its buffers with these two functions.
 size_t used_bytes(const IngestScratch& scratch);
 size_t held_bytes(const IngestScratch& scratch);
 
@@ -118,28 +118,28 @@ class Ingest {
  public:
   Ingest(SeriesStore& store, LabelSet target_labels);
 
-  // Takes effect with the next read(); forgets what no longer holds.
+  // The settings take effect with the next read(). Cached data that they invalidate is dropped.
   void configure(const IngestSettings& settings);
 
-  // Reads a body (see ExpositionParser about its last newline), with the native histograms that
-  // `scratch` has for its lines, into `scratch`, the staleness
-  // markers of series that ended included. After an error, `scratch` holds only those of all
-  // series. Series in it stay valid until release().
+  // Reads a body into `scratch`, and adds staleness markers for the series that ended. `scratch`
+  // supplies the native histograms of the lines. After an error, it holds only markers, for all
+  // series. Its series stay valid until release(). See ExpositionParser about the body's last
+  // newline.
   Result<> read(std::string_view body, wire::TextFormat format, int64_t time_ms,
                 IngestScratch& scratch, IngestCounts& counts);
   // Handles a scrape without a body: all series end.
   void read_nothing(int64_t time_ms, IngestScratch& scratch);
-  // The batch has been passed on.
+  // Call this once the batch has been passed on.
   void release();
 
-  // New series are refused while it is over; null: never.
+  // New series are refused while this budget is exceeded. Null means no limit.
   void set_memory(MemoryBudget* memory) { memory_ = memory; }
-  // They say whether the counts of native histograms have to add up; null: they do.
+  // The receivers decide whether counts of native histograms must add up. With null, they must.
   void set_receivers(const MetricsFanout* receivers) { receivers_ = receivers; }
-  // Gives up the memory, as if the target had never been scraped: no markers.
+  // Frees all state, as if the target had never been scraped. No staleness markers are sent.
   void forget_all();
 
-  // A series of the target's own, such as `up`.
+  // Returns a series that reports on the target itself, such as `up`.
   SeriesRef report_series(std::string_view name) const;
 
   const SeriesCache& cache() const { return cache_; }
@@ -186,7 +186,7 @@ class Ingest {
   void mark_ended(int64_t time_ms, IngestScratch& scratch);
   void end_all(int64_t time_ms, IngestScratch& scratch);
 
-  // check_labels() is in ingest_limits.cc; the following in ingest_families.cc.
+  // check_labels() is defined in ingest_limits.cc, and the following in ingest_families.cc.
   bool reads_labels() const;
   bool is_convertible() const;
   Result<> read_labelled(const wire::ExpositionParser& parser, int64_t time_ms,
@@ -201,28 +201,28 @@ class Ingest {
 
   SeriesStore& store_;
   MemoryBudget* memory_ = nullptr;
-  uint32_t unchecked_ = 0;  // New series since the memory was asked for.
-  SeriesRef dropped_;       // Stands for all series that the rules drop; once there is one.
+  uint32_t unchecked_ = 0;  // The number of new series since the last memory check.
+  SeriesRef dropped_;       // A placeholder for all series that the rules drop, made on first use.
   SeriesNumber dropped_number_ = no_series;
-  // Stands for each new line beyond the sample limit, of which no sample is taken.
+  // A placeholder for all new lines beyond the sample limit, whose samples aren't taken.
   SeriesCache::Entry uncached_{.series = std::numeric_limits<SeriesNumber>::max()};
   LabelSet target_labels_;
   IngestSettings settings_;
   const MetricsFanout* receivers_ = nullptr;
   SeriesCache cache_;
   FamilyCache families_;
-  std::optional<size_t> family_place_;     // In families_, of the metadata read last.
-  bool tells_family_ = false;              // All its series get its metadata, also known ones.
-  bool has_told_ = false;                  // Describes the batch.
+  std::optional<size_t> family_place_;     // The index in families_ of the metadata read last.
+  bool tells_family_ = false;              // Whether known series get the family's metadata too.
+  bool has_told_ = false;                  // Whether the batch carries the metadata that is due.
   FamilyType type_ = FamilyType::unknown;  // The type in the last TYPE line.
   std::string_view unit_;
   std::string_view family_;
   std::string_view body_;  // The current body.
   wire::TextFormat format_ = wire::TextFormat::prometheus;
-  // Since the first histogram of an OpenMetrics body was converted: its start time goes with it,
-  // and so do those of the families that follow.
+  // Set once a histogram of an OpenMetrics body has been converted. From then on, start times are
+  // skipped, both its own and those of the following families.
   bool skips_created_ = false;
-  ClassicHistogram classic_;  // Whose lines are being read.
+  ClassicHistogram classic_;  // The histogram whose lines are being read.
   std::optional<ClassicHistogram> finished_classic_;
   StartTimes starts_;
 };

@@ -11,7 +11,7 @@ namespace alloy::prometheus::scrape {
 
 namespace {
 
-// The part of a series' name behind that of its family; nothing if it belongs to another one.
+// Returns the suffix of a series' name after the family's name, or nothing on a mismatch.
 std::optional<std::string_view> suffix_of(std::string_view name, std::string_view family) {
   if (!name.starts_with(family)) return std::nullopt;
   return name.substr(family.size());
@@ -89,8 +89,8 @@ Result<> Ingest::read_labelled(const wire::ExpositionParser& parser, int64_t tim
   return {};
 }
 
-// Adds the line to the histogram it is a part of; one that is complete goes to finished_classic_.
-// False: the line can't be a part of one.
+// Adds the line to its classic histogram, and moves a complete one to finished_classic_. Returns
+// false if the line can't be part of a histogram.
 bool Ingest::take_classic(const wire::ExpositionParser& parser, std::string_view suffix,
                           uint64_t group) {
   std::optional<double> bound;

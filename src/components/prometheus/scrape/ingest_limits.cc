@@ -10,7 +10,7 @@ namespace alloy::prometheus::scrape {
 
 namespace {
 
-// Memory is looked at when so many new series have come.
+// The memory budget is checked each time that this many new series have come.
 constexpr uint32_t checked_every = 256;
 
 // A receiver keeps about this much for each series whose metadata it is told.
@@ -36,7 +36,7 @@ std::string_view shortened(std::string_view text) { return text.substr(0, 50); }
 
 }  // namespace
 
-// Such lines take memory, and next to nothing of a compressed response.
+// Surplus lines are limited, since they take memory but compress to almost nothing.
 Result<> Ingest::count_surplus_line(IngestCounts& counts) {
   constexpr size_t surplus_lines_max = 4'000'000;
   if (++counts.surplus_lines <= surplus_lines_max) return {};

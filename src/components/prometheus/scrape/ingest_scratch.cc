@@ -25,7 +25,7 @@ void IngestScratch::clear() {
 
 namespace {
 
-// The sum of what `measure` says of each list.
+// Returns the sum of `measure` over all lists of the scratch buffers.
 size_t sum_of_lists(const IngestScratch& s, auto measure) {
   const auto bytes = [&measure](const auto&... lists) { return (measure(lists) + ...); };
   return bytes(s.samples, s.histograms, s.exemplars, s.created, s.metadata, s.ended, s.added,

@@ -1,4 +1,4 @@
-// From arguments to how targets are scraped.
+// Turns the component's arguments into the settings for scraping its targets.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@ namespace alloy::prometheus::scrape {
 Result<std::shared_ptr<net::HttpClient>> make_scrape_client(const HttpClientArguments& arguments,
                                                             const Options& options);
 
-// `started_ms`: what started earlier is no news. The relabelling of series is not of the arguments.
+// Start times before `started_ms` don't count as new. The series' relabel rules come separately.
 Result<std::shared_ptr<LoopSettings>> make_loop_settings(const Arguments& arguments,
                                                          const std::string& job,
                                                          std::shared_ptr<net::HttpClient> client,

@@ -20,7 +20,7 @@ struct Protocol {
   bool has_escaping;
 };
 
-// Sorted by name.
+// The protocols are sorted by name.
 constexpr Protocol protocols_known[] = {
     {"OpenMetricsText0.0.1", "application/openmetrics-text;version=0.0.1",
      "application/openmetrics-text", false},
@@ -45,7 +45,7 @@ bool is_token(std::string_view text) {
   });
 }
 
-// Takes the value of a parameter off the text. False: it is broken.
+// Removes a parameter's value from the front of the text. Returns false if it is malformed.
 bool skip_parameter_value(std::string_view& rest) {
   if (!rest.starts_with('"')) {
     const std::string_view token = rest.substr(0, rest.find_first_of("; \t"));

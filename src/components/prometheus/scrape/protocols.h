@@ -16,14 +16,14 @@ bool is_known_protocol(std::string_view name);
 // All known names, sorted, as an error lists them: [A B].
 std::string list_known_protocols();
 
-// The Accept header for these protocols in their order. The escaping (underscores, dots, values,
-// allow-utf-8) is asked of those that know it.
+// Returns the Accept header for these protocols in their order. The escaping (underscores, dots,
+// values, allow-utf-8) is requested for the protocols that support it.
 std::string accept_header(const std::vector<std::string>& protocols, std::string_view escaping);
 
 struct BodyFormat {
   bool is_protobuf = false;
   wire::TextFormat text = wire::TextFormat::prometheus;
-  std::string warning;  // The target does not comply, and the fallback is used.
+  std::string warning;  // Set if the target doesn't comply, so that the fallback is used.
 };
 
 // Returns the format for a Content-Type. `fallback` is the name of a protocol, or empty for none.

@@ -21,7 +21,7 @@ inline constexpr ReportMetric report_metrics[] = {
     {"scrape_samples_post_metric_relabeling", "samples",
      "Number of samples remaining after metric relabeling was applied."},
     {"scrape_series_added", "series", "Number of series in the last scrape."},
-    // Only with `extra_metrics`:
+    // The following metrics are only reported with `extra_metrics`.
     {"scrape_timeout_seconds", "seconds", "The configured scrape timeout for a target."},
     {"scrape_sample_limit", "samples",
      "The configured sample limit for a target. Returns zero if there is no limit configured."},

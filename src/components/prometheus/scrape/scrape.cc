@@ -29,8 +29,8 @@ struct DebugInfo {
   }
 };
 
-// Tells whether a job is now scraped in another way, which Prometheus counts as a reload of its
-// pool. Other targets or receivers are none, and another job has another pool.
+// Tells whether a job's settings have changed in a way that Prometheus counts as a reload of its
+// pool. Changed targets or receivers don't count, and a renamed job gets a new pool.
 bool is_reload(const Arguments& before, Arguments now) {
   now.targets = before.targets;
   now.forward_to = before.forward_to;
@@ -38,7 +38,7 @@ bool is_reload(const Arguments& before, Arguments now) {
   return now.job_name == before.job_name && !equal(before, now);
 }
 
-// Returns `former` if it has these rules, because the caches of series only last with that object.
+// Reuses `former` if the rules are unchanged, because a new object would reset the series caches.
 RelabelRulesPointer compiled(const std::vector<RelabelRule>& rules, RelabelRulesPointer former) {
   if (rules.empty()) return nullptr;
   if (former != nullptr && former->rules() == rules) return former;
@@ -73,10 +73,10 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   SteadyTime look();
   void follow_destinations();
 
-  std::shared_ptr<const Arguments> applied_;  // The runtime keeps them anyway.
+  std::shared_ptr<const Arguments> applied_;  // The runtime keeps the arguments anyway.
   MetricsFanout fanout_;
   outgoing::SampleRoute route_{options()};
-  outgoing::OutputIdentity destinations_;  // They were in force at the end of the last load.
+  outgoing::OutputIdentity destinations_;  // The destinations at the end of the last load.
   std::optional<uint64_t> destinations_version_;
   ScrapeMetrics metrics_;
   const int64_t started_ms_;
@@ -95,10 +95,11 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   std::atomic<bool> is_clustered_ = false;
   std::atomic<bool> has_last_scrape_ = false;
   std::atomic<bool> cluster_has_changed_ = false;
-  std::shared_ptr<const HttpClientArguments> client_arguments_;  // The arguments of the client.
+  // The arguments that the HTTP client was made with.
+  std::shared_ptr<const HttpClientArguments> client_arguments_;
   std::shared_ptr<net::HttpClient> client_;
   RelabelRulesPointer series_rules_;
-  // Both exist while it runs. They come last, so that they go before what they call.
+  // Both subscriptions exist during run(). They come last, so they end before what they call.
   Cluster::Subscription subscription_;
   Cluster::Subscription measuring_;
 };
@@ -122,7 +123,7 @@ Result<std::shared_ptr<net::HttpClient>> Scrape::make_client(const HttpClientArg
   } else {
     TRY(client_, make());
   }
-  // Most components have the defaults, and share them.
+  // Most components use the default client arguments, and share one copy of them.
   static const auto defaults = std::make_shared<const HttpClientArguments>();
   client_arguments_ =
       arguments == *defaults ? defaults : std::make_shared<const HttpClientArguments>(arguments);
@@ -169,7 +170,7 @@ Result<> Scrape::update(Arguments arguments) {
   fanout_.set_receivers(arguments.forward_to);
   const TargetDefaults defaults = make_defaults(arguments, job);
   auto* cluster = options().services.find<Cluster>();
-  // Set before it looks at the cluster, so that no change is missed.
+  // The flag is set before the cluster is read, so that no change of the cluster is missed.
   is_clustered_ = arguments.clustering.enabled && cluster != nullptr;
   has_last_scrape_ =
       !is_clustered_ && arguments.collector_rules && arguments.collector_rules->scrape_on_shutdown;
@@ -215,7 +216,7 @@ Task<> Scrape::run(StopToken stop) {
   return run_targets(std::move(stop));
 }
 
-// The targets only hear of the stop after their last scrape.
+// The targets are only asked to stop after their last scrape.
 Task<> Scrape::run_targets(StopToken stop) {
   constexpr Duration look_interval = 10ms;
   StopSource end;

@@ -1,4 +1,4 @@
-// Counting, and what the numbers are called.
+// Counts the events of scraping, and defines the names of their metrics.
 #include "components/prometheus/scrape/scrape_metrics.h"
 
 #include <array>
@@ -31,7 +31,7 @@ struct ScrapeMetrics::Numbers {
   // The metrics of the current job.
   Gauge pool_targets;
   Gauge pool_target_limit;
-  Gauge syncs;  // These are counters, but they restart with each job.
+  Gauge syncs;  // These gauges count events, but restart with each job.
   Gauge syncs_failed;
 
   mutable Mutex mutex;
@@ -82,7 +82,7 @@ std::span<const ScrapeMetrics::Row> ScrapeMetrics::rows() {
       {"prometheus_target_scrapes_sample_out_of_bounds_total",
        "Total number of samples rejected due to timestamp falling outside of the time bounds.",
        counter, [](const N& n) { return n.out_of_bounds.value(); }},
-      // Nothing here can fail or refuse samples in these ways.
+      // The next five metrics are always 0, because such failures can't happen here.
       {"prometheus_target_scrape_pools_failed_total", "Scrape pools that couldn't be created.",
        counter, [](const N&) { return 0.0; }},
       {"prometheus_target_scrape_pool_reloads_failed_total",
@@ -146,7 +146,7 @@ ScrapeMetrics::ScrapeMetrics(MetricRegistry& registry)
   numbers_->pools.add();
 }
 
-// The registry is never called with the mutex held: it calls collect() with its own.
+// Never call the registry with the mutex held, because it calls collect() under its own lock.
 void ScrapeMetrics::set_job(const std::string& job) {
   std::string before;
   {

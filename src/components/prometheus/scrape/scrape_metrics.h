@@ -28,7 +28,7 @@ class ScrapeMetrics {
   void count_scrape(double seconds, const IngestCounts& counts);
   void count_shed(ShedReason reason, size_t scrapes = 1);
   void count_body_limit();
-  // Returns the histogram for the actual intervals of targets with this one.
+  // Returns the histogram of the actual intervals of targets with this configured interval.
   Histogram& intervals(Duration configured);
 
  private:
@@ -38,11 +38,11 @@ class ScrapeMetrics {
   static void collect(const Numbers& numbers, MetricFamilies& out);
 
   MetricRegistry& registry_;
-  // The registry asks for them when somebody looks: a metric of its own for each would be most of
-  // what a component without targets needs. It may hold them for longer than this lives.
+  // The registry reads these values on demand, since separate metrics would be most of the memory
+  // of a component without targets. It may keep them alive longer than this object.
   std::shared_ptr<Numbers> numbers_;
   Histogram& duration_;
-  Histogram* sync_length_ = nullptr;  // Belongs to the current job; set before the first target.
+  Histogram* sync_length_ = nullptr;  // The current job's histogram, set before any target.
 };
 
 }  // namespace alloy::prometheus::scrape

@@ -13,16 +13,16 @@ namespace alloy::prometheus::scrape {
 
 namespace {
 
-// An interval has at least so many places, so about 2 % of the targets are due at once.
+// An interval has at least this many time slots, so about 2 % of the targets are due at once.
 constexpr int places_min = 50;
 constexpr Duration place_step_max = 250ms;
 
-// The place of a target in the interval: spread over all of it, and the same on every machine.
+// Returns a target's offset in the interval. Offsets are spread evenly, and equal on all machines.
 Duration exact_place_of(const ScrapeTarget& target) {
   return Duration(target.key() % static_cast<uint64_t>(target.interval.count()));
 }
 
-// Places are rounded down, because waking up with cold caches costs as much as scraping a small
+// Offsets are rounded down, because waking up with cold caches costs as much as scraping a small
 // target.
 Duration rounding_of(const ScrapeTarget& target) {
   return exact_place_of(target) %
@@ -64,7 +64,7 @@ Result<Duration> read_duration(std::string_view what, std::string_view text) {
   return duration;
 }
 
-// None if the label is not there. The spellings are those of Go's strconv.ParseBool.
+// Reads a boolean label as Go's strconv.ParseBool does. Returns nothing if it is absent.
 Result<std::optional<bool>> read_choice(const LabelBuilder& labels, std::string_view label,
                                         std::string_view what) {
   constexpr std::string_view yes[] = {"1", "t", "T", "true", "TRUE", "True"};
@@ -121,8 +121,8 @@ WallTime ScrapeTarget::first_due(WallTime when) const {
   return when + (interval - past) % interval;
 }
 
-// The exact place decides whose a scrape is, because earlier releases don't round it. A handover
-// between the two places would otherwise leave that scrape to nobody.
+// The unrounded time decides which node owns a scrape, because earlier releases don't round. A
+// handover between the two times would otherwise leave that scrape to nobody.
 void ScrapeTarget::set_term(ClusterTerm in_cluster) {
   term = in_cluster;
   if (term.from != WallTime::min()) term.from -= rounding_of(*this);

@@ -1,4 +1,4 @@
-// One thing to scrape: what the labels of a discovered target and the arguments make of it.
+// A target that is ready to be scraped, made from its discovered labels and the arguments.
 #pragma once
 
 #include <compare>
@@ -24,32 +24,32 @@ struct TargetDefaults {
   std::string metrics_path;
   std::string scheme;
   std::map<std::string, std::vector<std::string>> params;
-  RelabelRulesPointer relabel_rules = nullptr;    // The rules of the targets; null means none.
-  LabelNameRules names = LabelNameRules::legacy;  // The names that these rules may create.
+  RelabelRulesPointer relabel_rules = nullptr;    // The rules for targets, or null.
+  LabelNameRules names = LabelNameRules::legacy;  // The label names that the rules may create.
 };
 
 // The kinds of histograms that the labels of a target request. Without a value, the arguments
 // apply.
 struct HistogramChoice {
   std::optional<bool> native;
-  std::optional<bool> classic_too;      // Applies if there are native ones as well.
-  std::optional<bool> convert_classic;  // To native ones with custom buckets.
+  std::optional<bool> classic_too;      // Whether to keep classic histograms beside native ones.
+  std::optional<bool> convert_classic;  // Classic histograms become native, with custom buckets.
 
   auto operator<=>(const HistogramChoice&) const = default;
 };
 
 struct ScrapeTarget {
   uint64_t labels_hash = 0;  // The hash of all labels, including internal ones.
-  Target discovered;         // As discovery found it, before any relabelling.
+  Target discovered;         // The target as discovery found it, before relabelling.
   LabelSet public_labels;    // The labels of its series.
   std::string url;
   Duration interval{};
   Duration timeout{};
   HistogramChoice histograms;
-  ClusterTerm term;         // When it is ours to scrape.
+  ClusterTerm term;         // The period in which this node scrapes the target.
   bool is_dropped = false;  // Set if the rules drop the target; the other members are then empty.
 
-  // The same for two targets that are scraped in the same way for the same labels.
+  // Returns a key that is equal for targets with the same labels and scrape settings.
   uint64_t key() const;
   // Describes the target to receivers. `scheme` is the one of targets whose labels have none.
   BatchTarget describe(std::string_view scheme) const;

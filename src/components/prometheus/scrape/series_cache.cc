@@ -20,7 +20,7 @@ SeriesCache::Entry* SeriesCache::expected(std::string_view text) {
   if (position_ >= entries_.size()) return nullptr;
   Entry& entry = entries_[position_];
   if (entry.series == no_series) return nullptr;
-  // The line that it repeated may be among those that are gone.
+  // During a rebuild, the original of a duplicate line may have vanished.
   if (entry.is_duplicate && is_rebuilding_) return nullptr;
   return begins_with(text, entry) ? &entry : nullptr;
 }
@@ -63,7 +63,7 @@ SeriesCache::Entry* SeriesCache::find(std::string_view series) {
   if (place < old_count) {
     Entry& old = entries_[place];
     if (old.series != no_series) {
-      position_ = place + 1;  // The lines behind it probably follow as they did.
+      position_ = place + 1;  // The next lines probably follow in their old order.
       return &take(place);
     }
     place = old.size;

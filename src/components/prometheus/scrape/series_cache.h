@@ -23,10 +23,10 @@ class SeriesCache {
   struct Entry {
     uint64_t hash;
     uint32_t size : 28;
-    uint32_t is_counted : 1;    // Counted as a series that a scrape has added.
-    uint32_t is_tracked : 1;    // Gets a staleness marker when it vanishes: has no own timestamp.
-    uint32_t is_live : 1;       // Was sent by the last scrape, tracked.
-    uint32_t is_duplicate : 1;  // The same bytes stand further up.
+    uint32_t is_counted : 1;    // Whether a scrape has counted the series as added.
+    uint32_t is_tracked : 1;    // Whether it gets a staleness marker: it has no own timestamp.
+    uint32_t is_live : 1;       // Whether the last scrape sent it as a tracked series.
+    uint32_t is_duplicate : 1;  // Whether an earlier line has the same bytes.
     SeriesNumber series;
   };
   static_assert(sizeof(Entry) == 16);
@@ -47,24 +47,24 @@ class SeriesCache {
 
   // Tells whether the text begins with the series of this entry, and has more behind it.
   [[gnu::always_inline]] bool begins_with(std::string_view text, const Entry& entry) const {
-    // A long entry may be due for countless short lines. If it has a line end, find() knows it.
+    // Many short lines mustn't each cost a long hash. find() still finds series with a newline.
     constexpr size_t usual_bytes_max = 2048;
     if (entry.size > usual_bytes_max && text.substr(0, entry.size).contains('\n')) return false;
     return entry.size < text.size() && hash({text.data(), entry.size}) == entry.hash;
   }
-  // The entries that are due, in their order, as long as the scrape has been like the last one.
-  // skip() does for some of them what advance() does.
+  // Returns the entries that are expected next, or none once the scrape differs from the last one.
+  // skip() is like advance() for several of them.
   std::span<const Entry> upcoming() const {
     return is_rebuilding_ ? std::span<const Entry>() : std::span(entries_).subspan(position_);
   }
   void skip(size_t count) { position_ += count; }
 
-  // The entry whose series the text begins with, if it is the one that is due.
+  // Returns the next expected entry if the text begins with its series, or else null.
   Entry* expected(std::string_view text);
-  // Goes on behind the entry that expected() has returned.
+  // Moves past the entry that expected() has returned.
   Entry& advance();
-  // The entry for this series, out of its order; null if it is new. A second line of one series
-  // gives an entry marked as duplicate.
+  // Looks up a series that is out of its usual order, and returns null if it is new. A second line
+  // of one series gives an entry marked as duplicate.
   Entry* find(std::string_view series);
   // Adds a series that find() did not know; the cache takes over the caller's reference.
   Entry& add(std::string_view series, const Series& resolved);
@@ -99,15 +99,15 @@ class SeriesCache {
 
   SeriesStore& store_;
   const LineHash& hash_ = LineHash::of_process();
-  std::vector<Entry> entries_;  // In the order of the last successful scrape.
+  std::vector<Entry> entries_;  // The entries in the order of the last successful scrape.
   size_t position_ = 0;         // The position of the next entry.
   size_t committed_size_ = 0;   // The number of lines of the last successful scrape.
   uint64_t context_ = 0;
   uint64_t expected_hash_ = 0;
-  bool is_settled_ = true;  // is_live == is_tracked everywhere.
+  bool is_settled_ = true;  // Whether is_live equals is_tracked in all entries.
 
-  // While the list is being rebuilt: entries move from entries_, where they leave a hole with their
-  // new place in `size`, to next_. The table has old places + 1, and behind them new ones.
+  // During a rebuild, entries move from entries_ to next_, and leave a hole with their new index in
+  // `size`. The table holds old indexes plus 1, and above that range the new ones.
   bool is_rebuilding_ = false;
   std::vector<Entry> next_;
   IdTable table_;

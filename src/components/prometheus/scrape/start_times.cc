@@ -10,7 +10,7 @@ uint64_t StartTimes::group_of(std::span<const wire::RawLabel> labels) {
   for (const wire::RawLabel& label : labels) {
     if (label.name == "le" || label.name == "quantile") continue;
     const uint64_t name = XXH3_64bits_withSeed(label.name.data(), label.name.size(), 1);
-    // Added up, because the order of labels means nothing.
+    // The hashes are added up, so that the order of the labels doesn't matter.
     group += XXH3_64bits_withSeed(label.value.data(), label.value.size(), name);
   }
   return group;

@@ -20,7 +20,7 @@ class StartTimes {
     std::span<const Sample> samples;
     std::span<const HistogramSample> histograms;
     std::vector<CreatedTimestamp>& created;
-    // Series whose start is news; to be completed with zeros at `created_ms`.
+    // Series with a new start time, which still need a sample of zero at `created_ms`.
     std::vector<CreatedTimestamp>& zeros;
     std::vector<CreatedTimestamp>& histogram_zeros;
   };
@@ -33,11 +33,11 @@ class StartTimes {
   void add_sample(uint64_t group, size_t index) { groups_[group].samples.push_back(index); }
   void add_histogram(uint64_t group, size_t index) { groups_[group].histograms.push_back(index); }
 
-  // The family is complete. Starts from before `oldest_ms` are nothing new, nor are those that lie
-  // before the series' last sample.
+  // Completes the current family. Start times before `oldest_ms`, or before the series' last
+  // sample, don't count as new.
   void end_family(Batch batch, int64_t oldest_ms);
   void drop_family() { groups_.clear(); }
-  // The series has ended.
+  // Forgets a series that has ended.
   void forget(const Series& series) { known_.erase(series.uid()); }
 
  private:

@@ -6,7 +6,7 @@
 namespace alloy::prometheus::scrape {
 namespace {
 
-// The limit of net::Request if there is no other.
+// The default limit of net::Request, which applies unless another is set.
 constexpr size_t body_size_max = size_t{512} << 20;
 
 // Returns the maximum size of a body. A growing buffer temporarily exists twice, and other buffers
@@ -16,7 +16,7 @@ size_t room_for(const std::string& body, size_t known_bytes, MemoryBudget* memor
   return std::max<size_t>({memory->room() / 4, body.capacity(), known_bytes + known_bytes / 8, 1});
 }
 
-// A span that the target can go on with, if traces are to.
+// Starts a span and sends its context to the target, if trace propagation is on.
 Span trace(Tracer* tracer, net::Request& request) {
   if (tracer == nullptr || !tracer->sends_context()) return {};
   Span span = tracer->start("HTTP GET", SpanKind::client);
@@ -55,7 +55,7 @@ Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, 
   span.end();
   if (!response) {
     const bool is_short = room < allowed || response.error().is_postponed();
-    std::string().swap(*body);  // Half of it is of no use, and may be large.
+    std::string().swap(*body);  // A partial body is useless, and may be large.
     if (response.error().kind() == ErrorKind::full && is_short) {
       fetched.lacks_memory = true;
     } else if (response.error().kind() == ErrorKind::full) {
@@ -72,7 +72,7 @@ Task<TargetLoop::Fetched> TargetLoop::fetch(std::shared_ptr<const Current> now, 
     co_return fetched;
   }
   fetched.body_size = static_cast<double>(body->size());
-  if (body->empty()) co_return fetched;  // In whatever format.
+  if (body->empty()) co_return fetched;  // An empty body is valid in any format.
   auto format = body_format(response->headers.get("Content-Type"), settings.fallback_protocol);
   if (!format) {
     fetched.result = std::unexpected(std::move(format).error());

@@ -1,4 +1,4 @@
-// The life of a target: wait, fetch, read, pass on, report.
+// Runs the cycle of one target: it waits, fetches, parses, passes samples on and reports.
 #include "components/prometheus/scrape/target_loop.h"
 
 #include <fmt/format.h>
@@ -14,7 +14,7 @@ namespace {
 
 // Timestamps are moved by up to this much to lie exactly an interval apart, which compresses well.
 constexpr Duration alignment_max = 2ms;
-// For how much longer than two intervals a target must be gone before its series are marked.
+// Series go stale once their target is gone for two intervals plus 1/grace_divisor of one.
 constexpr int grace_divisor = 10;
 
 // Metadata is passed on once more from time to time, for receivers that are new.
@@ -109,10 +109,10 @@ FetchTarget TargetLoop::fetch_for_show() const {
   };
 }
 
-// A target is first scraped at its place in the interval, within its term.
+// A target is first scraped at its offset in the interval, while this node owns it.
 SteadyTime TargetLoop::first_scrape_time(const ScrapeTarget& target) const {
   const WallTime now = environment_.clock.wall();
-  // If the term has just begun, its first moment may be missed by a bit, but is ours all the same.
+  // If ownership has just begun, the scrape due at its start is ours even if it is slightly late.
   const WallTime begin = target.term.from > now - target.interval ? target.term.from : now;
   return environment_.clock.steady() + (target.first_due(begin) - now);
 }
@@ -174,8 +174,8 @@ Task<> TargetLoop::take_turn() {
   }
 }
 
-// Scrapes as soon as there is time and memory for it; what has to wait until the next scrape is due
-// is left out. It writes nothing then, not even `up`: nobody knows how the target is.
+// Scrapes as soon as there is time and memory for it. A scrape that has to wait until the next one
+// is due is skipped. It writes nothing, not even `up`, as the target's state is unknown.
 Task<TargetLoop::Turn> TargetLoop::scrape_if_admitted() {
   if (is_missed()) co_return Turn::left_out;
   ScrapeGate* gate = environment_.gate;
@@ -218,7 +218,8 @@ void TargetLoop::shed(ShedReason reason) {
   environment_.shed.count(reason, interval_);
 }
 
-// The target then waits for memory like a new one. Its next scrape can't say which series are new.
+// Frees the target's series. It then waits for memory like a new target, and its next scrape can't
+// tell which series are new.
 void TargetLoop::give_up_series() {
   ingest_.forget_all();
   succeeded_ms_ = 0;
@@ -226,7 +227,7 @@ void TargetLoop::give_up_series() {
   if (environment_.gate != nullptr) environment_.gate->set_series(turn_, 0);
 }
 
-// The time of the samples: now, or when the scrape was due if that is nearly the same.
+// Returns the samples' timestamp: now, or the scheduled time if that is nearly the same.
 int64_t TargetLoop::next_timestamp(Duration interval) {
   const WallTime now = environment_.clock.wall();
   if (!aligned_) {
@@ -407,8 +408,8 @@ void TargetLoop::report_failure(const Current& now, const std::string& error) {
   }
 }
 
-// The target is gone, but may have come back on its own or have moved to another node: only after
-// two intervals and a bit its series are said to have ended, as of when they were next due.
+// Marks the series of a removed target as stale, as of when they were next due. This waits for a
+// bit over two intervals, because the target may come back or move to another node.
 void TargetLoop::mark_gone() {
   is_marked_ = true;
   const Duration ago = environment_.clock.steady() - next_;

@@ -26,19 +26,19 @@ struct LoopSettings {
   std::shared_ptr<net::HttpClient> client;
   IngestSettings ingest;
   std::string job;
-  std::string scheme;                         // Of targets whose labels have none.
-  std::shared_ptr<const std::string> accept;  // Nearly all components have the same.
+  std::string scheme;                         // The scheme of targets whose labels name none.
+  std::shared_ptr<const std::string> accept;  // The Accept header, which most components share.
   std::string fallback_protocol;
   bool enable_compression = true;
   bool extra_metrics = false;
   bool is_shared = false;  // The nodes of a cluster share the targets.
   size_t body_size_limit = 0;
   wire::NativeHistograms native_histograms = wire::NativeHistograms::ignored;
-  std::string forced_error;  // Fails every scrape without a request; empty: none.
+  std::string forced_error;  // If not empty, every scrape fails with it, without a request.
   std::shared_ptr<FailureLog> failure_log;
 
   void set_histograms(bool native, bool classic_too, bool convert_classic);
-  // These settings, but for what the labels of a target ask for.
+  // Returns a copy of the settings with the histogram choices of a target's labels applied.
   LoopSettings with(const HistogramChoice& choice) const;
 };
 
@@ -51,11 +51,11 @@ struct LoopEnvironment {
   Clock& clock;
   const Logger& logger;
   ShedScrapes& shed;
-  StopToken stop;  // Ends all of them at once; their series go on later.
-  // Null where nothing is limited.
+  StopToken stop;  // Ends all loops at once, without marking their series as stale.
+  // The next two members are null if nothing is limited.
   MemoryBudget* memory = nullptr;
   ScrapeGate* gate = nullptr;
-  Tracer* tracer = nullptr;  // Null: without traces.
+  Tracer* tracer = nullptr;  // It is null if tracing is off.
 };
 
 struct TargetStatus {
@@ -66,15 +66,15 @@ struct TargetStatus {
   std::string last_error;
   WallTime last_scrape{};
   Duration last_duration{};
-  size_t series = 0;  // The number of its known series.
+  size_t series = 0;  // The number of the target's known series.
   Duration interval{};
-  size_t samples = 0;       // Values of the last scrape, like the following members.
-  size_t samples_kept = 0;  // After relabelling.
-  size_t series_added = 0;  // New since the one before.
+  size_t samples = 0;       // This and the following counts are those of the last scrape.
+  size_t samples_kept = 0;  // The samples left after relabelling.
+  size_t series_added = 0;  // Series that the previous scrape didn't have.
 };
 
-// Not a coroutine while it waits, as there may be tens of thousands: its owner asks when the next
-// turn is due, and lets it be taken then.
+// A waiting loop has no coroutine, because there may be tens of thousands. Its owner asks when the
+// next turn is due, and starts the turn then.
 class TargetLoop {
  public:
   TargetLoop(LoopEnvironment& environment, ScrapeTarget target,
@@ -83,30 +83,30 @@ class TargetLoop {
   TargetLoop(const TargetLoop&) = delete;
   TargetLoop& operator=(const TargetLoop&) = delete;
 
-  // Returns the time of the next thing to do, or nothing if there is none. Not during a turn.
+  // Returns when the next turn is due, or nothing if there is none. Don't call it during a turn.
   std::optional<SteadyTime> next_turn();
-  // Scrapes, or says that the series of a target that is gone have ended. On a strand of its own.
+  // Scrapes, or marks the series of a removed target as stale. It runs on a strand of its own.
   Task<> take_turn();
 
-  // From any thread, as everything below. Goes on with other settings, or with another way to reach
-  // what has the same public labels.
+  // Switches to other settings, or to another way to reach a target with the same public labels.
+  // This and all following methods are thread-safe.
   void update(ScrapeTarget target, std::shared_ptr<const LoopSettings> settings);
   enum class Ending : unsigned char {
-    handed_over,   // The series go on elsewhere when the term is over: no markers.
-    with_markers,  // The target is gone: marks its series after two more intervals.
-    silent,        // It passes nothing on any more, not even a scrape that is under way.
+    handed_over,   // Another node continues the series, so they get no staleness markers.
+    with_markers,  // The target is gone, and its series go stale after two more intervals.
+    silent,        // Nothing more is passed on, not even a scrape that is under way.
   };
   void end(Ending ending);
   bool is_handed_over() const;
   bool is_silent() const;
-  // A turn that waits to begin is over.
+  // Cancels a turn that is still waiting to begin.
   void interrupt();
   TargetStatus status() const;
   void add_to(TargetCounts& counts) const;
   // Returns a function that fetches the target's current response. It doesn't need the loop any
   // more.
   FetchTarget fetch_for_show() const;
-  // The public labels; they never change.
+  // Returns the target's public labels, which never change.
   const LabelSet& labels() const { return labels_; }
 
  private:
@@ -116,7 +116,7 @@ class TargetLoop {
     bool lacks_memory = false;
     bool is_protobuf = false;
     wire::TextFormat format = wire::TextFormat::prometheus;
-    double body_size = 0;  // As scrape_body_size_bytes says it: -1 for one over the limit.
+    double body_size = 0;  // The value of scrape_body_size_bytes: -1 if the body is over the limit.
   };
   struct Reports;
   struct Current {
@@ -151,22 +151,23 @@ class TargetLoop {
   LoopEnvironment& environment_;
   const LabelSet labels_;
   Ingest ingest_;
-  std::vector<SeriesRef> report_series_;  // Those that have been needed.
+  std::vector<SeriesRef> report_series_;  // Series such as `up`, created on first use.
   std::optional<SteadyTime> last_start_;
-  SteadyTime next_{};                    // When the next scrape is due.
-  std::optional<SteadyTime> new_place_;  // The scrape after it is due then, by a longer interval.
+  SteadyTime next_{};  // When the next scrape is due.
+  // When the scrape after `next_` is due, if the interval has grown.
+  std::optional<SteadyTime> new_place_;
   Duration interval_{};
-  Histogram* intervals_ = nullptr;  // That of this interval, once it has been needed.
+  Histogram* intervals_ = nullptr;  // The histogram for `interval_`, looked up on first use.
   uint64_t updates_seen_ = 0;
-  bool is_past_term_ = false;  // Waits until it is ours again.
+  bool is_past_term_ = false;  // Set while this node no longer owns the target.
   ScrapeGate::Turn turn_;
-  std::optional<WallTime> aligned_;  // When the scrape was due whose time was used last.
+  std::optional<WallTime> aligned_;  // The scheduled time that timestamps were last aligned to.
   SteadyTime metadata_due_{};        // When all metadata is passed on once more.
   int64_t succeeded_ms_ = 0;         // The time of the last scrape, or 0 if it failed.
-  size_t known_body_bytes_ = 0;      // The size of the page that its known series came from.
+  size_t known_body_bytes_ = 0;      // The size of the response that the cached series came from.
   bool has_succeeded_ = false;
-  bool is_gone_ = false;    // The next turn marks the end of the series,
-  bool is_marked_ = false;  // and that has been done.
+  bool is_gone_ = false;    // Set if the next turn has to mark the series as stale.
+  bool is_marked_ = false;  // Set once the series have been marked as stale.
 
   mutable Mutex mutex_;
   std::shared_ptr<const Current> current_ GUARDED_BY(mutex_);
@@ -174,7 +175,7 @@ class TargetLoop {
   std::optional<Ending> ending_ GUARDED_BY(mutex_);
   StopSource wait_stop_ GUARDED_BY(mutex_){
       std::nostopstate};                    // Interrupts the current wait at the gate.
-  TargetStatus status_ GUARDED_BY(mutex_);  // But for its URL and labels.
+  TargetStatus status_ GUARDED_BY(mutex_);  // The target's status, without URL and labels.
 };
 
 }  // namespace alloy::prometheus::scrape

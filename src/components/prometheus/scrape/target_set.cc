@@ -19,7 +19,7 @@ std::unique_ptr<ScrapeBuffers> make_buffers(const Options& options) {
   return std::make_unique<ScrapeBuffers>(1, options.clock);
 }
 
-// The settings for each choice that the labels of targets make: few, for however many targets.
+// Keeps one copy of the settings per histogram choice, which all targets with that choice share.
 class ChosenSettings {
  public:
   explicit ChosenSettings(std::shared_ptr<const LoopSettings> usual) {
@@ -190,7 +190,7 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
     by_labels.erase(same);
   }
   for (auto& [key, loop] : before) {
-    if (!is_running_) continue;  // It has never run.
+    if (!is_running_) continue;  // A loop that has never run needn't be ended.
     loop->end(elsewhere.contains(key) ? TargetLoop::Ending::handed_over
                                       : TargetLoop::Ending::with_markers);
     const TargetLoop* const place = loop.get();
@@ -202,7 +202,7 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
   environment_.metrics.count_sync(std::chrono::duration<double>(took).count(), failed);
 }
 
-// Returns the time of the next call.
+// Retries the targets that wait for memory. Returns when to call it again.
 SteadyTime TargetSet::look_after_waiting() {
   if (!unfinished_) return SteadyTime::max();
   const Duration interval = unfinished_->defaults.interval;
@@ -255,12 +255,12 @@ Task<> TargetSet::run(StopToken stop, Look look) {
       co_await environment_.clock.sleep_until(next, woken);
     }
   }
-  if (look) look();  // The last handover may only just have taken effect.
+  if (look) look();  // The last handover of targets may only just have taken effect.
   co_await complete_handed_over();
   co_await finish();
 }
 
-// The next owner doesn't repeat the last scrape of this node's term, which may still be under way.
+// Waits for the last scrapes of handed-over targets, because the next owner doesn't repeat them.
 Task<> TargetSet::complete_handed_over() {
   const SteadyTime deadline = environment_.clock.steady() + last_scrape_timeout;
   const auto is_handed_over = [](const auto& ending) { return ending.second->is_handed_over(); };
@@ -272,7 +272,7 @@ Task<> TargetSet::complete_handed_over() {
   }
 }
 
-// Loops whose term is over wait for the next one.
+// Reschedules loops after their turn. Those of targets that another node owns now stay idle.
 void TargetSet::take_back() {
   std::vector<TargetLoop*> done;
   {
@@ -288,7 +288,7 @@ void TargetSet::announce_wake(SteadyTime when) {
   wakes_at_ = when;
 }
 
-// Lets those begin whose turn it is; returns when the next one's is due.
+// Starts the turns that are due, and returns when the next one is due.
 SteadyTime TargetSet::start_due() {
   const SteadyTime now = environment_.clock.steady();
   while (!due_.empty() && due_.begin()->first <= now)
@@ -314,7 +314,7 @@ Task<> TargetSet::take_turn(TargetLoop* loop) {
     const MutexLock lock(done_mutex_);
     const std::optional<SteadyTime> next = loop->next_turn();
     done_.push_back(loop);
-    // Mostly, another target is due before this one, and the set needn't be woken twice.
+    // Usually another target is due first, so the set needn't be woken an extra time.
     if (next && *next > wakes_at_) co_return;
   }
   wake();

@@ -21,26 +21,26 @@ namespace alloy::prometheus::scrape {
 
 class TargetSet final : private ScrapeSource {
  public:
-  // `options` are those of the component, which outlives it as all others do.
+  // `options` are the component's. They and all other arguments must outlive the set.
   TargetSet(SeriesStore& store, MetricsFanout& receivers, ScrapeMetrics& metrics,
             const Options& options);
   ~TargetSet() override;
 
-  // Begins with new targets, passes the settings to those that stay, and ends the others.
-  // The series of those in `moved` go on elsewhere: they end without markers. `terms` says of each
-  // target when it is to be scraped; empty: always. On the component's strand.
+  // Starts new targets, passes the settings to those that stay, and ends the others. Targets in
+  // `moved` continue elsewhere, so they end without staleness markers. `terms` says when each
+  // target is scraped; empty means always. Call it on the component's strand.
   void update(const TargetList& targets, std::span<const ClusterTerm> terms,
               const TargetDefaults& defaults, std::shared_ptr<const LoopSettings> settings,
               size_t target_limit, const TargetList& moved);
 
-  // The targets that are gone by now pass nothing on any more. On the component's strand.
+  // Stops removed targets from passing on any more data. Call it on the component's strand.
   void silence_former_targets();
 
   // Additional work of the owner whenever the set wakes up. Returns the time of the next call.
   using Look = std::function<SteadyTime()>;
-  // Scrapes until asked to stop. On the component's strand.
+  // Scrapes until it is asked to stop. Call it on the component's strand.
   Task<> run(StopToken stop, Look look = {});
-  // Has the set look around, which calls `look`. From any thread.
+  // Wakes the set, which then calls `look`. It is thread-safe.
   void wake() { wake_.notify(); }
 
   // Tells whether no target is left, including those that are ending. Call it on the component's
@@ -58,7 +58,7 @@ class TargetSet final : private ScrapeSource {
   // true, and then the run has to stop.
   bool take_last_turns(LastTurns& turns);
 
-  // Its complaint belongs into the component's health.
+  // Returns the record of skipped scrapes, which the component reports in its health.
   ShedScrapes& shed() { return shed_; }
 
   // Returns the state of all targets, sorted by URL. Thread-safe.
@@ -68,7 +68,7 @@ class TargetSet final : private ScrapeSource {
                  std::vector<cluster::TargetCost>& costs) const;
 
  private:
-  // The key is the target's key.
+  // The loops, indexed by ScrapeTarget::key().
   using Loops = std::multimap<uint64_t, std::unique_ptr<TargetLoop>>;
 
   std::vector<ScrapedTarget> scraped_targets() const override;
@@ -98,30 +98,30 @@ class TargetSet final : private ScrapeSource {
     std::shared_ptr<const LoopSettings> settings;
     size_t target_limit = 0;
   };
-  // This is what a target takes without the series of its page.
+  // The memory that a target needs, not counting its series.
   static constexpr size_t target_bytes = 2500;
 
   WakeSignal wake_;
   ShedScrapes shed_;
-  const std::unique_ptr<ScrapeBuffers> own_buffers_;  // Only used without the service.
+  const std::unique_ptr<ScrapeBuffers> own_buffers_;  // Only used without the shared buffers.
   StopSource stop_;
   LoopEnvironment environment_;
   TaskGroup tasks_;
   bool is_running_ = false;
   TargetRoom room_{target_bytes};
   std::unique_ptr<const Unfinished> unfinished_;
-  std::multimap<SteadyTime, TargetLoop*> due_;  // All but those whose turn it is.
+  std::multimap<SteadyTime, TargetLoop*> due_;  // All loops that wait for their turn.
   std::map<const TargetLoop*, std::unique_ptr<TargetLoop>> ending_;
 
   Mutex done_mutex_;
-  std::vector<TargetLoop*> done_ GUARDED_BY(done_mutex_);  // Whose turn is over.
-  // The set takes them back at this time at the latest. It is the maximum while the set is awake.
+  std::vector<TargetLoop*> done_ GUARDED_BY(done_mutex_);  // The loops whose turn has ended.
+  // The latest time at which the set collects `done_`. It is the maximum while the set is awake.
   SteadyTime wakes_at_ GUARDED_BY(done_mutex_) = SteadyTime::max();
 
   mutable Mutex mutex_;
   Loops loops_ GUARDED_BY(mutex_);
 
-  const std::shared_ptr<void> shown_;  // On the page of targets. Last: goes before what it calls.
+  const std::shared_ptr<void> shown_;  // The targets page's entry. Last, as it uses other members.
 };
 
 }  // namespace alloy::prometheus::scrape

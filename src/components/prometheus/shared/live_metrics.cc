@@ -7,7 +7,7 @@
 namespace alloy::prometheus {
 namespace {
 
-// More than a stream passes on between two flushes would be for nothing.
+// A live debugging stream passes on no more records than this between two flushes.
 constexpr size_t records_max = 1000;
 
 template <class T>

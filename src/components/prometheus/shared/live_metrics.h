@@ -16,15 +16,15 @@ class LiveMetrics {
   // Shows nothing where the program runs without live debugging.
   LiveMetrics(const Options& options, const SeriesStore& store);
 
-  // Free to ask while nobody watches anything.
+  // The call costs next to nothing while nobody watches any component.
   bool is_watched() const { return channel_.is_watched(); }
 
-  // "sample: ts=..., labels={...}, value=..." for each sample.
+  // Shows a line "sample: ts=..., labels={...}, value=..." for each sample.
   void show(const MetricBatch& batch) const;
 
   // The series before and after a change; null if it was dropped.
   using Change = std::pair<const Series*, const Series*>;
-  // "{...} => {...}" for each change.
+  // Shows a line "{...} => {...}" for each change.
   void show_changes(std::span<const Change> changes) const;
 
  private:

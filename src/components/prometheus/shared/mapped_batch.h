@@ -1,4 +1,4 @@
-// A batch under other labels: what components make that give each series other labels.
+// A copy of a batch with new labels, for components that relabel each series.
 #pragma once
 
 #include <vector>
@@ -10,9 +10,9 @@ namespace alloy::prometheus {
 
 class MappedBatch {
  public:
-  // Looks each series up in the cache, whose mutex the caller holds; without what it drops. What is
-  // left is valid until the cache's release_forgotten(). Returns the cache's counts as they are
-  // after the samples and histograms.
+  // Maps each series through the cache, whose mutex the caller holds, and leaves out dropped ones.
+  // The result is valid until the cache's release_forgotten(). Returns the cache's counts as they
+  // are after the samples and histograms.
   RelabelCache::Counts assign(const MetricBatch& batch, RelabelCache& cache);
   MetricBatch batch() const {
     return {.samples = samples_,

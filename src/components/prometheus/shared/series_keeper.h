@@ -17,7 +17,7 @@ class SeriesKeeper {
   SeriesKeeper(const SeriesKeeper&) = delete;
   SeriesKeeper& operator=(const SeriesKeeper&) = delete;
 
-  // From any thread.
+  // This method is thread-safe.
   void keep(const Series& series);
   // Lets go of the series that nobody has kept since the sweep before the last.
   void sweep();

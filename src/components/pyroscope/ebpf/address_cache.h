@@ -1,5 +1,5 @@
-// What was read about the functions of a process, by the address where its interpreter describes
-// them. The interpreter may put something else there at any time, so entries are checked.
+// Caches the functions of a process by the address at which its interpreter describes them. The
+// interpreter may reuse an address at any time, so entries are checked.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@ namespace alloy::pyroscope::ebpf {
 enum class Trust : uint64_t {
   // Interpreters that count references use the memory of a function again at once.
   brief = 100'000'000,
-  // Virtual machines do that only after they have collected all garbage.
+  // Virtual machines only reuse a function's memory after a full garbage collection.
   lasting = 1'000'000'000,
-  // Where a search has found nothing, as in WebAssembly, it would take long and find nothing again.
+  // Repeating a failed search, as in WebAssembly code, would take long and fail again.
   in_vain = 10'000'000'000,
 };
 
@@ -37,8 +37,8 @@ class AddressCache {
   explicit AddressCache(Trust trust, size_t entries_max = 50'000)
       : trust_(trust), entries_max_(entries_max) {}
 
-  // `identify` returns some bytes that would be others for another function, or nothing if there is
-  // none, and `read` the function or null. `now` is in nanoseconds.
+  // `identify` returns bytes that distinguish the function from others, or nothing if there is no
+  // function. `read` returns the function or null. `now` is in nanoseconds.
   template <class Identify, class Read>
   std::shared_ptr<const T> find(uint64_t address, uint64_t now, const Identify& identify,
                                 const Read& read) {
@@ -61,7 +61,7 @@ class AddressCache {
  private:
   struct Entry {
     std::string identity;
-    uint64_t checked = 0;  // When it was still the same.
+    uint64_t checked = 0;  // When the identity was last confirmed.
     std::shared_ptr<const T> value;
   };
   Trust trust_;

@@ -12,7 +12,7 @@ constexpr size_t names_bytes_max = UINT32_MAX;
 
 struct Line {
   uint64_t address = 0;
-  std::string_view second;  // The second word.
+  std::string_view second;  // The line's second word: a type or a size.
   std::string_view rest;
 };
 
@@ -53,7 +53,7 @@ AddressNames AddressNames::read_kernel(std::string_view text) {
   AddressNames names;
   visit_lines(text, [&names](const Line& line) {
     const bool is_function = line.second == "t" || line.second == "T";
-    // Of a module, the name follows.
+    // In kernel modules, the module's name follows after a tab.
     if (is_function && line.address != 0)
       names.add(line.address, 0, line.rest.substr(0, line.rest.find('\t')));
   });
@@ -71,7 +71,7 @@ AddressNames AddressNames::read_perf_map(std::string_view text, const std::set<u
     if (next != wanted.end() && *next - line.address < size)
       names.add(line.address, size, line.rest);
   });
-  // The last function compiled for an address counts: it comes first, and the others go.
+  // The function compiled last for an address wins: it is sorted first, and the others are removed.
   std::ranges::sort(names.entries_, {},
                     [](const Entry& entry) { return std::pair(entry.address, ~entry.name); });
   const auto others = std::ranges::unique(names.entries_, {}, &Entry::address);

@@ -1,5 +1,4 @@
-// What was read about the machine code that a virtual machine has generated, by the addresses that
-// the code covers.
+// Caches details about the machine code that a virtual machine has generated, by address range.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +13,8 @@ namespace alloy::pyroscope::ebpf {
 struct CodeRange {
   uint64_t begin = 0;
   uint64_t end = 0;
-  // These bytes stay at this address as long as the code does. A range without them stands for
-  // addresses where nothing was found, which are searched again after a while.
+  // The mark is a few bytes that stay at this address as long as the code exists. A range without a
+  // mark stands for addresses where nothing was found, which are searched again after a while.
   uint64_t mark_address = 0;
   std::string mark = {};
 };
@@ -46,7 +45,7 @@ class CodeCache {
   };
   using Entries = std::map<uint64_t, Entry>;  // The key is the end of the code.
 
-  // Compares the mark, unless that was done lately.
+  // Checks that the code's identifying bytes are unchanged, unless that was checked lately.
   static bool is_still_there(Entry& entry, uint64_t now, RemoteMemory& memory) {
     const CodeRange& code = entry.code;
     if (code.mark.empty()) return is_trusted(Trust::in_vain, entry.checked, now);

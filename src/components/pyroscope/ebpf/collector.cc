@@ -73,7 +73,7 @@ Collector::Collector(const Arguments& arguments)
                  .hotspot = arguments.hotspot_enabled,
                  .dotnet = arguments.dotnet_enabled}),
       scripts_(script_languages_of(arguments)) {
-  // It takes long, and should not hold up the samples.
+  // Loading the kernel's symbols takes long, so it is done now, before samples arrive.
   if (arguments.kernel_frames) (void)symbolizer_.find_in_kernel(0);
 }
 
@@ -85,14 +85,14 @@ void Collector::set_targets(ProcessTargets targets) {
 }
 
 Collector::Process* Collector::process_of(int pid) {
-  if (pid <= 0) return nullptr;  // Idle, or a process that this one can't see.
+  if (pid <= 0) return nullptr;  // The CPU was idle, or the process is invisible to us.
   const auto [known, is_new] = processes_.try_emplace(pid);
   Process& process = known->second;
   if (is_new) {
     if (const LabelSet* labels = targets_.find(pid)) process.labels = *labels;
   }
   if (process.labels.empty()) return nullptr;
-  // It may have ended when its profile is made.
+  // The process's code is examined now, as it may have ended by the time its profile is made.
   if (process.code.pid == 0) {
     process.code = programs_.code_of(pid);
     scripts_.identify(pid);
@@ -127,8 +127,8 @@ void Collector::add_waiting(const StackSample& sample) {
   waiting_.emplace(sample.thread, std::move(waiting));
 }
 
-// A thread may go on on another CPU, whose events were taken before those of the first one. So the
-// last ones count once more.
+// A thread may resume on a CPU whose events were read before those of the CPU where it stopped. So
+// the previous call's events are matched once more.
 void Collector::resume(std::vector<ResumedThread> resumed) {
   std::vector<ResumedThread> all = std::exchange(resumed_, std::move(resumed));
   all.insert(all.end(), resumed_.begin(), resumed_.end());
@@ -185,7 +185,7 @@ std::vector<ProcessProfile> Collector::finish(WallTime started, Duration duratio
     }
     if (meanwhile) meanwhile();
   }
-  // Threads that have ended wait for ever.
+  // Threads that have ended would never resume, so they are removed.
   std::erase_if(waiting_, [](const auto& entry) {
     std::error_code error;
     const auto& [thread, waiting] = entry;
@@ -212,7 +212,7 @@ ProcessProfile Collector::make_profile(int pid, const Process& process, ProcessP
                                        WallTime started, Duration duration) {
   const bool is_waiting = kind == ProcessProfile::Kind::waiting;
   const int64_t period = is_waiting ? 1 : 1'000'000'000 / arguments_.sample_rate;
-  // As in Grafana Alloy, waiting has no type of the period.
+  // As in Grafana Alloy, off-CPU profiles have no period type.
   StackProfile profile(
       {{is_waiting ? "offcpu" : "cpu", "nanoseconds"}},
       is_waiting ? StackProfile::ValueType{"", ""} : StackProfile::ValueType{"cpu", "nanoseconds"},

@@ -20,7 +20,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// Returns the languages whose scripts have to be looked at while they stand still.
+// Returns the languages whose stacks must be read while the sampled thread is paused.
 ScriptLanguages script_languages_of(const Arguments& arguments);
 
 struct ProcessProfile {
@@ -30,24 +30,25 @@ struct ProcessProfile {
   std::string encoded;
   uint64_t samples = 0;
 
-  // Those that it is passed on with. `version` is that of this program, and has to outlive them.
+  // Returns the labels to send the profile with. `version`, that of this program, must outlive
+  // them.
   std::vector<Label> passed_labels(std::string_view version) const;
 };
 
-// Used by one thread at a time; everything blocks.
+// Only one thread at a time may use this class, and all calls block.
 class Collector {
  public:
   explicit Collector(const Arguments& arguments);
 
-  // From now on. Processes that are no target any more are profiled up to the next finish().
+  // Sets the targets. Processes that are no longer targets are profiled until the next finish().
   void set_targets(ProcessTargets targets);
-  // To be shown the samples before they are added, by any thread.
+  // The result has to see each sample before add() does. Any thread may use it.
   ScriptStacks& scripts() { return scripts_; }
   void add(const StackSample& sample);
-  // For threads that stop: they wait until they are resumed, which must be told for all threads.
+  // Adds a thread that stops running. It waits until resume(), which must be told of all threads.
   void add_waiting(const StackSample& sample);
   void resume(std::vector<ResumedThread> resumed);
-  // For when it wasn't told.
+  // Forgets the waiting threads, for when reports of resumed threads were lost.
   void forget_waiting() { waiting_.clear(); }
   // Returns the profiles of all samples since the last call. As that takes its time, it calls
   // `meanwhile` now and then, which may add further samples.
@@ -57,7 +58,7 @@ class Collector {
  private:
   struct Stack {
     std::vector<uint64_t> addresses;
-    std::string thread_name;  // If it is shown.
+    std::string thread_name;  // Only set if thread names are shown.
     bool operator==(const Stack&) const = default;
   };
   struct StackHash {
@@ -65,22 +66,22 @@ class Collector {
   };
   using Stacks = std::unordered_map<Stack, int64_t, StackHash>;
   struct Process {
-    LabelSet labels;           // Empty: it isn't profiled.
-    ProgramCode code;          // While it was there.
-    Symbolizer::Process seen;  // The same once its profile is made.
+    LabelSet labels;           // Empty if the process isn't profiled.
+    ProgramCode code;          // Read while the process was alive.
+    Symbolizer::Process seen;  // The same code, as seen when the profile is made.
     ScriptPlaces places;
-    Stacks stacks;   // How often they ran.
-    Stacks waiting;  // How long they waited, in nanoseconds.
+    Stacks stacks;   // The number of samples per stack.
+    Stacks waiting;  // The waiting time per stack, in nanoseconds.
   };
   struct Waiting {
     int pid = 0;
     uint64_t since = 0;
     Stack stack = {};
-    ScriptStack script = {};  // Joins the stack in the end: profiles number places anew.
+    ScriptStack script = {};  // Merged into `stack` last, as each profile renumbers script lines.
   };
-  // Null if it isn't profiled.
+  // Returns null if the process isn't profiled.
   Process* process_of(int pid);
-  // The functions of `script` aren't part of it yet.
+  // Returns the sample's stack, which doesn't contain the functions of `script` yet.
   Stack stack_of(const StackSample& sample, ScriptStack& script, Process& process);
   void find_names(int pid, Process& process);
   uint64_t locate(const Process& process, FrameKind kind, uint64_t address, StackProfile& profile);
@@ -94,7 +95,7 @@ class Collector {
   ProcessTargets targets_;
   std::map<int, Process> processes_;
   std::unordered_multimap<int, Waiting> waiting_;  // The key is the thread.
-  std::vector<ResumedThread> resumed_;             // Those that were told last.
+  std::vector<ResumedThread> resumed_;             // The threads of the last call of resume().
 };
 
 }  // namespace alloy::pyroscope::ebpf

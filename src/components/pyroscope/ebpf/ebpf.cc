@@ -29,13 +29,13 @@ Result<> Arguments::validate() const {
 
 namespace {
 
-// Processes that have ended can't be looked at any more.
+// Samples are collected at least this often, as processes can't be examined once they have ended.
 constexpr Duration take_interval_max = 2s;
 constexpr int compression_level = 1;
-// A thread that is woken for each stop stops as well. If that woke it again, it would never end.
+// Waking our reader causes a context switch too, so sampling every switch would never end.
 constexpr uint64_t stops_per_wake_min = 10;
 
-// Tells whether sampling goes on as it is: targets come and go all the time.
+// Tells whether the sampling session can continue. Targets change all the time, so they may differ.
 bool is_same_but_for_targets(const Arguments& before, Arguments now) {
   if (now.lazy_mode && now.targets.empty() != before.targets.empty()) return false;
   now.targets = before.targets;
@@ -48,14 +48,14 @@ void warn_of_missing(const Arguments& arguments, const Logger& logger) {
   if (arguments.debug_info.upload) logger.warn("debug_info.upload has no effect");
 }
 
-// Samples with the same arguments until it goes. Everything blocks.
+// A session samples with fixed arguments until it is destroyed. All calls block.
 class Session {
  public:
   static Result<std::unique_ptr<Session>> begin(const Arguments& arguments, const Logger& logger) {
     PerfEvents::Options options{.samples_per_second = static_cast<uint64_t>(arguments.sample_rate),
                                 .with_kernel = arguments.kernel_frames,
                                 .wakes = script_languages_of(arguments).any()};
-    TRY(PerfEvents::open(options));  // Fails before the work that follows.
+    TRY(PerfEvents::open(options));  // A trial, to fail before the expensive work below.
     std::unique_ptr<Session> session(new Session(arguments));
     TRY(session->running_, PerfEvents::open(options));
     if (const double share = std::min(arguments.off_cpu_threshold, 1.0); share > 0) {
@@ -89,7 +89,7 @@ class Session {
     }
     return lost;
   }
-  // Adds the samples that are lost meanwhile.
+  // Returns the profiles, and adds the number of samples lost meanwhile to `lost`.
   std::vector<ProcessProfile> finish(WallTime started, Duration duration, uint64_t& lost) {
     return collector_.finish(started, duration, [this, &lost] { lost += take(); });
   }
@@ -115,7 +115,7 @@ class Session {
   Collector collector_;
   std::unique_ptr<PerfEvents> running_;
   std::unique_ptr<PerfEvents> waiting_;  // Null unless waiting threads are profiled.
-  // Null unless scripts are profiled. They use the others.
+  // The watches are null unless scripts are profiled. They refer to the members above.
   std::unique_ptr<SampleWatch> watch_;
   std::unique_ptr<SampleWatch> waiting_watch_;
 };
@@ -175,8 +175,8 @@ class Ebpf final : public ComponentWith<Arguments> {
   Counter& lost_;
   CountedNames<std::string> counted_services_{"(others)", 10'000};
   Arguments arguments_;
-  std::optional<ProcessTargets> new_targets_;  // Those that the present session doesn't know yet.
-  StopSource changed_;                         // Asked when the session has to begin anew.
+  std::optional<ProcessTargets> new_targets_;  // Targets that the session doesn't know yet.
+  StopSource changed_;                         // Triggered when the session has to be restarted.
 };
 
 Task<> Ebpf::run(StopToken stop) {
@@ -187,7 +187,7 @@ Task<> Ebpf::run(StopToken stop) {
   }
 }
 
-// With the present arguments, until others than the targets change.
+// Profiles with the current arguments, until an argument other than the targets changes.
 Task<> Ebpf::profile(StopToken changed) {
   const Arguments arguments = arguments_;
   if (arguments.lazy_mode && arguments.targets.empty()) {
@@ -207,11 +207,11 @@ Task<> Ebpf::profile(StopToken changed) {
   }
   sessions_.add();
   report_healthy("processes are profiled");
-  // The present ones: they may have changed while the session began.
+  // The targets are read again, because they may have changed while the session began.
   new_targets_ = ProcessTargets(arguments_.targets, arguments_.targets_only);
   SteadyTime begun = clock().steady();
   WallTime started = clock().wall();
-  uint64_t lost = 0;  // Since then.
+  uint64_t lost = 0;  // The samples lost since `started`.
   while (co_await clock().sleep((*session)->take_interval(), changed) == Wake::elapsed) {
     const Duration duration = clock().steady() - begun;
     const WallTime now = clock().wall();

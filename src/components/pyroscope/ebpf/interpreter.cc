@@ -68,7 +68,7 @@ class FirstThreadInterpreter final : public Interpreter {
 
 }  // namespace
 
-// "python3.11", "libpython3.11.so.1.0", "python3.13t".
+// Accepts names such as "python3.11", "libpython3.11.so.1.0" and "python3.13t".
 std::optional<int> python_version_of(std::string_view path) {
   constexpr std::string_view prefix = "python3.";
   std::string_view name = program_name_in(path);
@@ -101,7 +101,7 @@ std::unique_ptr<Interpreter> InterpreterFinder::find_ruby(int pid, const MemoryR
   const NamedAddress& context = found[3].address != 0 ? found[3] : found[4];
   if (found[0].address == 0 || found[1].address == 0 || context.address == 0) return nullptr;
   RemoteMemory memory(pid);
-  constexpr size_t version_bytes = 4;  // The last number doesn't matter.
+  constexpr size_t version_bytes = 4;  // The patch number of the version doesn't matter.
   const auto layout = ruby_layout(memory.text(found[0].address, version_bytes));
   if (!layout) return nullptr;
   return std::make_unique<RubyInterpreter>(RubyStacks(*layout, context.address, std::move(memory)),
@@ -122,7 +122,7 @@ std::unique_ptr<Interpreter> InterpreterFinder::find_php(int pid, const MemoryRe
 }
 
 std::unique_ptr<Interpreter> InterpreterFinder::find_perl(int pid, const MemoryRegion& region) {
-  // Only builds with threads have the last one.
+  // Only builds of Perl with threads have PL_thr_key.
   constexpr std::string_view names[] = {"PL_curinterp", "PL_version", "Perl_runops_standard",
                                         "Perl_runops_debug", "PL_thr_key"};
   const auto found = names_.find(pid, region, names);

@@ -34,23 +34,23 @@ class InterpreterLoop {
 };
 
 struct ScriptStack {
-  // Decides whether what called the interpreter is shown.
+  // Decides whether the native callers of the interpreter are shown.
   enum class Callers : uint8_t { hidden, shown };
 
-  // The innermost first. One without a function means that the interpreter was called anew, or
-  // ends the frame of a virtual machine.
+  // The frames, innermost first. An entry without a function marks a new call of the interpreter,
+  // or the end of a virtual machine's frame.
   std::vector<ScriptFrame> frames;
-  InterpreterLoop loop = {};  // These functions take the place of its frames.
+  InterpreterLoop loop = {};  // The script's functions replace the frames of this loop.
   Callers callers = Callers::hidden;
 };
 
-// Used by one thread at a time.
+// Only one thread at a time may use an interpreter.
 class Interpreter {
  public:
   virtual ~Interpreter() = default;
   // Returns the stack of the sampled thread, which must not have run on since.
   virtual ScriptStack read(const StackSample& sample) = 0;
-  // False once the process has ended or runs another program.
+  // Returns false once the process has ended or runs another program.
   virtual bool is_there() = 0;
 };
 
@@ -66,7 +66,7 @@ struct ScriptLanguages {
 class InterpreterFinder {
  public:
   explicit InterpreterFinder(ScriptLanguages languages) : languages_(languages) {}
-  // Null if the process runs none.
+  // Returns null if the process runs no interpreter.
   std::unique_ptr<Interpreter> find(int pid);
 
  private:
@@ -80,7 +80,7 @@ class InterpreterFinder {
   LoadedNames names_;
 };
 
-// The second number of Python's version 3, if a file can be the program or the library by its path.
+// Returns Python 3's minor version if the path looks like that of its program or library.
 std::optional<int> python_version_of(std::string_view path);
 
 }  // namespace alloy::pyroscope::ebpf

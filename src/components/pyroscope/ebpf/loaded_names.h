@@ -24,7 +24,7 @@ class LoadedNames {
                                  std::span<const std::string_view> names);
 
  private:
-  // The same by the addresses that the file gives them.
+  // Like find(), but returns the addresses in the file instead of those in the process.
   std::vector<NamedAddress> find_in_file(const ProcessFile& file, const MemoryRegion& region,
                                          std::span<const std::string_view> names);
 

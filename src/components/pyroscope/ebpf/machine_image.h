@@ -1,4 +1,4 @@
-// For tests: a sample of a virtual machine, in the memory of a process that doesn't exist.
+// A fake sample of a virtual machine for tests, with the memory of its process.
 #pragma once
 
 #include <string>
@@ -27,7 +27,7 @@ class MachineImage : public MemoryImage {
     put_words(address, words);
     return address;
   }
-  // The same for text, which gets a zero behind it.
+  // Stores a zero-terminated text in new memory, and returns its address.
   uint64_t add_text(std::string_view text) {
     const uint64_t address = add(std::vector<uint64_t>(text.size() / sizeof(uint64_t) + 1));
     put_text(address, text);

@@ -1,4 +1,4 @@
-// For tests: the memory of a process that doesn't exist.
+// The memory of a fake process, for tests.
 #pragma once
 
 #include <algorithm>
@@ -25,7 +25,7 @@ class MemoryImage {
       page[address++ % RemoteMemory::page_bytes] = byte;
     }
   }
-  // Refers to this object.
+  // The result refers to this object, which must outlive it.
   RemoteMemory memory() const {
     return RemoteMemory([this](uint64_t address, std::span<char> bytes) -> size_t {
       const auto page = pages_.find(address / RemoteMemory::page_bytes);

@@ -1,4 +1,4 @@
-// Says what the instructions of a function come from, such as the line, by their offsets.
+// Maps the instruction offsets of a function to their origin, such as the source line.
 #pragma once
 
 #include <algorithm>

@@ -15,22 +15,22 @@
 namespace alloy::pyroscope::ebpf {
 namespace {
 
-// How much of a stack is copied if there is room for the samples of this time. Java has no frame
-// pointers that would lead on from there.
+// This much of a stack is copied, if the buffer still holds the samples of `filling_time_min`. Java
+// has no frame pointers that would lead on from the end of the copy.
 constexpr size_t stack_bytes_max = 48 << 10;
 constexpr Duration filling_time_min = 250ms;
-// Nobody knows how many threads will stop.
+// Less is copied for waiting threads, because the number of their samples is unpredictable.
 constexpr size_t waiting_stack_bytes = 4 << 10;
-// So many are expected on each CPU, and twice as many have room. For each, there is a record that a
-// thread stops and one that another goes on.
+// The expected context switches per second and CPU; the buffer has room for twice as many. Each has
+// one record for the thread that stops, and one for the thread that resumes.
 constexpr size_t stops_per_second = 20'000;
 constexpr size_t stop_bytes = 2 * 32;
-constexpr Duration take_interval_min = 10ms;  // It would take too much time to look more often.
-// The rest of a sample: the kernel follows at most 127 frames.
+constexpr Duration take_interval_min = 10ms;  // Polling more often would cost too much time.
+// The size of a sample without the stack copy. The kernel follows at most 127 frames.
 constexpr size_t frames_bytes_max = 1100;
 #ifdef __x86_64__
 constexpr bool has_stack_walk = true;
-constexpr uint64_t registers = 1 << 6 | 1 << 7 | 1 << 8;  // In the order of Registers.
+constexpr uint64_t registers = 1 << 6 | 1 << 7 | 1 << 8;  // In the order of `struct Registers`.
 #else
 constexpr bool has_stack_walk = false;
 constexpr uint64_t registers = 0;
@@ -64,7 +64,7 @@ perf_event_attr attributes_for(const PerfEvents::Options& options) {
     attributes.config = PERF_COUNT_SW_CONTEXT_SWITCHES;
     attributes.sample_period = options.stops_per_sample;
     attributes.context_switch = 1;
-    attributes.sample_id_all = 1;  // The thread and the time, in each record.
+    attributes.sample_id_all = 1;  // Puts the thread and the time into each record.
   } else {
     attributes.config = PERF_COUNT_SW_CPU_CLOCK;
     attributes.freq = 1;
@@ -86,7 +86,7 @@ perf_event_attr attributes_for(const PerfEvents::Options& options) {
   attributes.exclude_idle = 1;
   if (options.wakes) {
     attributes.wakeup_events = 1;
-  } else {  // Nobody waits for them: they are taken now and then.
+  } else {  // Nobody waits for single samples; they are polled periodically.
     attributes.watermark = 1;
     attributes.wakeup_watermark = static_cast<uint32_t>(SampleRing::data_bytes());
   }

@@ -20,19 +20,19 @@ class PerfEvents {
   struct Options {
     uint64_t samples_per_second = 19;
     bool with_kernel = true;
-    // Not 0: one sample for so many times that a thread stops running, and none of those that run.
+    // If not 0, one sample is taken per this many context switches, and none of running threads.
     uint64_t stops_per_sample = 0;
-    bool wakes = false;  // Tells whoever waits for the memory of a CPU about each sample.
+    bool wakes = false;  // Whether each sample wakes the thread that polls the CPU's buffer.
   };
   static Result<std::unique_ptr<PerfEvents>> open(const Options& options);
 
-  // Within this time there is room for all samples.
+  // Returns how long the buffers can hold all samples without being read.
   Duration take_interval() const { return take_interval_; }
   bool wakes() const { return wakes_; }
-  // One for each CPU.
+  // Returns the ring buffers, one for each CPU.
   std::span<const std::unique_ptr<SampleRing>> rings() const { return rings_; }
-  // Hands over what has come since the last time. Returns how many samples were lost because nobody
-  // took them in time. `resumed` gets the threads that run again, if threads that stop are sampled.
+  // Passes on the samples since the last call. Returns how many were lost because they weren't read
+  // in time. `resumed` gets the threads that run again, if waiting threads are sampled.
   uint64_t take(const std::function<void(const StackSample&)>& visit,
                 std::vector<ResumedThread>* resumed = nullptr);
 

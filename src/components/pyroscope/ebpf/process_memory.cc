@@ -24,7 +24,7 @@ uint64_t number(std::string_view text, int base) {
 }
 uint64_t hexadecimal(std::string_view text) { return number(text, 16); }
 
-// The words of a line; the last one is all that is left.
+// Splits a line into words. The last word is the whole rest of the line.
 std::vector<std::string_view> words_of(std::string_view line, size_t count) {
   std::vector<std::string_view> words;
   while (words.size() + 1 < count) {
@@ -43,7 +43,7 @@ std::vector<std::string_view> words_of(std::string_view line, size_t count) {
 std::vector<MemoryRegion> read_regions(std::string_view maps) {
   std::vector<MemoryRegion> regions;
   for (const std::string_view line : split(maps, '\n')) {
-    const auto words = words_of(line, 6);  // start-end permissions offset device inode path
+    const auto words = words_of(line, 6);  // Fields: range permissions offset device inode path
     if (words.size() < 5 || !words[1].contains('x')) continue;
     const size_t dash = words[0].find('-');
     if (dash == std::string_view::npos) continue;

@@ -1,4 +1,4 @@
-// What a process has in its memory: the regions with code, and the files they come from.
+// Lists the memory regions of a process that contain code, and the files they come from.
 #pragma once
 
 #include <cstdint>
@@ -18,23 +18,23 @@ struct MemoryRegion {
   uint64_t end = 0;
   uint64_t offset = 0;
   uint64_t inode = 0;    // The inode of its file; 0 means none.
-  std::string file_key;  // The same with the device.
+  std::string file_key;  // Identifies the file by device and inode.
   std::string path;
 };
 std::vector<MemoryRegion> read_regions(std::string_view maps);
-// Those with code, in the order of their addresses.
+// Returns the executable regions of a process, sorted by address.
 std::vector<MemoryRegion> regions_of(int pid);
-// Null if there is none. The regions are in order.
+// Returns the region at an address, or null. The regions must be sorted.
 const MemoryRegion* region_at(std::span<const MemoryRegion> regions, uint64_t address);
 
 // An open file of a process.
 class ProcessFile {
  public:
   ProcessFile() = default;
-  // With an inode only if the file has it: another may have taken its place.
+  // If an inode is given, the file must have it, as another file may have taken the path.
   explicit ProcessFile(const std::string& path, uint64_t inode = 0);
-  // The one that a process has at this region, also if the file is gone or the process has ended,
-  // as long as there is a way.
+  // Opens the file that a process has mapped at this region. If possible, that works even if the
+  // file was deleted or the process has ended.
   ProcessFile(int pid, const MemoryRegion& region);
   ~ProcessFile();
   ProcessFile(ProcessFile&& other) noexcept
@@ -44,7 +44,7 @@ class ProcessFile {
     std::swap(size_, other.size_);
     return *this;
   }
-  // False if it couldn't be opened, or has nothing in it.
+  // Returns false if the file couldn't be opened, or is empty.
   bool is_open() const { return descriptor_ >= 0; }
   FileView view() const { return is_open() ? FileView(descriptor_, size_) : FileView(); }
 

@@ -24,7 +24,7 @@ LabelSet labels_of(const Target& target) {
   return labels.build();
 }
 
-// "containerd://<id>", or the id alone.
+// The label's value is either "containerd://<id>" or just the id.
 std::string container_id_of(const Target& target) {
   for (const char* label : {"__container_id__", "__meta_kubernetes_pod_container_id",
                             "__meta_docker_container_id", "__meta_dockerswarm_task_container_id"}) {

@@ -9,8 +9,8 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// The id of the container that /proc/pid/cgroup speaks of: 64 hexadecimal digits; empty if there is
-// none.
+// Returns the container id (64 hexadecimal digits) in the text of /proc/pid/cgroup, or an empty
+// text.
 std::string_view container_of(std::string_view cgroup);
 
 class ProcessTargets {

@@ -6,10 +6,10 @@
 namespace alloy::pyroscope::ebpf {
 namespace {
 
-// How many functions the frame pointers lead through before they come to the one with this stack
-// pointer; none if they don't. The addresses can't tell: in a recursion, they are all the same.
+// Returns how many frames the frame pointer chain has before the one with this stack pointer, or
+// nothing if it misses that. Addresses can't tell, as they are all equal in a recursion.
 std::optional<size_t> frames_before(const StackSample& sample, uint64_t stack_pointer) {
-  constexpr uint64_t frame_bytes = 16;  // The caller's frame pointer, and where it goes on.
+  constexpr uint64_t frame_bytes = 16;  // The caller's frame pointer and the return address.
   if (stack_pointer == sample.registers->stack_pointer) return 0;
   std::optional<uint64_t> frame = sample.registers->frame_pointer;
   for (size_t frames = 1; frame && *frame < stack_pointer; ++frames) {
@@ -59,8 +59,8 @@ ProgramCode ProgramStacks::code_of(int pid) {
   return code;
 }
 
-// Libraries come while a process runs. It is looked at again for some unknown addresses, ever more
-// rarely, as others will never be known.
+// A process may load libraries at any time, so unknown addresses cause its regions to be read
+// again. That happens ever more rarely, as some addresses will never be known.
 const MemoryRegion* ProgramStacks::region_of(ProgramCode& code, uint64_t address) {
   const MemoryRegion* region = region_at(code.regions, address);
   if (region != nullptr || !std::has_single_bit(++code.unknown_addresses)) return region;

@@ -16,11 +16,11 @@ namespace alloy::pyroscope::ebpf {
 struct ProgramCode {
   int pid = 0;
   std::vector<MemoryRegion> regions;
-  std::shared_ptr<VirtualMachine> machine;  // Null if it runs none.
-  uint64_t unknown_addresses = 0;           // Those that lay in none of its regions.
+  std::shared_ptr<VirtualMachine> machine;  // Null if the process runs no virtual machine.
+  uint64_t unknown_addresses = 0;           // Counts the addresses that lay in none of the regions.
 };
 
-// Used by one thread at a time; everything blocks.
+// Only one thread at a time may use this class, and all calls block.
 class ProgramStacks {
  public:
   explicit ProgramStacks(VirtualMachines::Enabled machines) : machines_(machines) {}
@@ -31,7 +31,7 @@ class ProgramStacks {
   // ran, if anything; otherwise it gets the functions of a virtual machine.
   std::vector<uint64_t> addresses_of(const StackSample& sample, ProgramCode& code,
                                      ScriptStack& script);
-  // Gives up what nobody has needed since the call before the last.
+  // Frees the cached data that hasn't been used since the call before the last.
   void forget_unused();
 
  private:

@@ -14,8 +14,8 @@ namespace {
 
 constexpr size_t remembered_pages = 32;
 
-// Opened once: that takes as long as several reads. It stays with the program that the process runs
-// now, and has nothing in it once another one has taken its place.
+// /proc/pid/mem is opened only once, which takes as long as several reads. The descriptor stays
+// bound to the current program, and reads nothing once the process runs another one.
 class MemoryFile {
  public:
   explicit MemoryFile(int pid)

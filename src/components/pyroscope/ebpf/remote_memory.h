@@ -16,17 +16,17 @@ namespace alloy::pyroscope::ebpf {
 class RemoteMemory {
  public:
   static constexpr size_t page_bytes = 4096;
-  // Copies what is at an address, of which it returns how much there is.
+  // Copies the memory at an address, and returns how many bytes could be read.
   using Source = std::function<size_t(uint64_t address, std::span<char> bytes)>;
 
   explicit RemoteMemory(int pid);
   explicit RemoteMemory(Source source) : source_(std::move(source)) {}
 
-  // From now on, memory is read anew.
+  // Drops the cached pages, so that memory is read again.
   void forget() { used_ = 0; }
-  // Returns false if not all of it is there.
+  // Returns false unless all of the bytes could be read.
   bool read(uint64_t address, std::span<char> bytes);
-  // Zeroes if not all of it is there.
+  // Reads a value, which is all zeroes unless all of it could be read.
   template <class T>
   T record(uint64_t address) {
     T value{};
@@ -35,7 +35,7 @@ class RemoteMemory {
     return value;
   }
   uint64_t word(uint64_t address) { return record<uint64_t>(address); }
-  // Empty if not all of it is there.
+  // Returns the bytes, or an empty text unless all of them could be read.
   std::string text(uint64_t address, size_t size);
   // Returns the text up to the next zero, or nothing if none comes within so many bytes.
   std::string terminated_text(uint64_t address, size_t size_max);
@@ -50,7 +50,7 @@ class RemoteMemory {
 
   Source source_;
   std::vector<Page> pages_;
-  size_t used_ = 0;  // How many were read; the last ones of them are kept.
+  size_t used_ = 0;  // Counts the pages read; only the latest are kept.
 };
 
 }  // namespace alloy::pyroscope::ebpf

@@ -37,14 +37,15 @@ bool read_sample(std::span<const char> record, StackSample& sample) {
   const uint64_t count = words[2];
   if (count > words.size() - 3) return false;
   sample.addresses = words.subspan(3, count);
-  // The kind of the registers, which are missing if it is 0; the size of the stack and the stack.
+  // Next come the registers' kind (0 if there are none), the registers, the stack's size and the
+  // stack.
   std::span<const uint64_t> rest = words.subspan(3 + count);
   constexpr uint64_t registers_of_64_bits = 2;
   if (rest.size() < 5 || rest[0] != registers_of_64_bits) return true;
   sample.registers = {.frame_pointer = rest[1], .stack_pointer = rest[2], .instruction = rest[3]};
   const uint64_t size = rest[4];
   rest = rest.subspan(5);
-  // Behind it, the kernel says how much it could read.
+  // After the stack, the kernel says how much of it could be read.
   if (size == 0 || rest.size() <= size / sizeof(uint64_t)) return true;
   const uint64_t used = std::min(size, rest[size / sizeof(uint64_t)]);
   sample.stack = {.address = sample.registers->stack_pointer,
@@ -78,7 +79,7 @@ void SampleRing::copy(uint64_t position, size_t size, std::vector<uint64_t>& wor
   std::memcpy(copy + first, data, size - first);
 }
 
-// If whoever looks is too late, the samples would be lost.
+// Samples wait for the watching thread only until the ring is half full, or they would be lost.
 uint64_t SampleRing::end_of_taking(uint64_t head) const {
   const uint64_t seen = seen_.load(std::memory_order_acquire);
   return is_looked_at_ && head - seen <= data_bytes() / 2 ? seen : head;
@@ -109,7 +110,7 @@ uint64_t SampleRing::take(const std::function<void(const StackSample&)>& visit,
     const bool is_stop = (header.misc & PERF_RECORD_MISC_SWITCH_OUT) != 0;
     if (header.type == PERF_RECORD_SWITCH_CPU_WIDE && !is_stop && resumed != nullptr &&
         record.size() >= 3 * record_unit) {
-      uint64_t words[3];  // The one before it, its process and itself, and the time.
+      uint64_t words[3];  // The previous thread, this process and thread, and the time.
       std::memcpy(words, record.data(), sizeof words);
       resumed->push_back({static_cast<int>(words[1] >> 32), words[2]});
     }
@@ -142,7 +143,7 @@ void SampleRing::look(const std::function<void(const StackSample&)>& visit) {
     std::memcpy(&header, seen_record_.data(), sizeof header);
     const bool is_sound = header.size >= sizeof header && header.size <= head - position;
     if (is_sound) copy(position, std::min<size_t>(header.size, front_bytes), seen_record_);
-    // Once it was taken, the kernel may have written something else there.
+    // Once the record has been taken, the kernel may have overwritten it.
     std::atomic_thread_fence(std::memory_order_acquire);
     if (!is_sound || tail() > position) break;
     const std::span record(reinterpret_cast<const char*>(seen_record_.data()),

@@ -18,10 +18,10 @@ struct StackSample {
   int pid = 0;
   int thread = 0;
   uint64_t time = 0;  // In nanoseconds, by a clock of the kernel.
-  // The innermost first; where the kernel's end and the program's begin is a marker. The program's
-  // part follows frame pointers, which not all programs have.
+  // The addresses, innermost first, with a marker between the kernel's and the program's. The
+  // program's part follows frame pointers, which not all programs have.
   std::span<const uint64_t> addresses;
-  std::optional<Registers> registers;  // Of the program.
+  std::optional<Registers> registers;  // The program's registers in user space.
   CopiedStack stack;
 };
 
@@ -34,12 +34,11 @@ struct ResumedThread {
 // Markers in a stack before the addresses of the kernel and of the program.
 inline constexpr uint64_t kernel_marker = static_cast<uint64_t>(-128);
 inline constexpr uint64_t user_marker = static_cast<uint64_t>(-512);
-// One that the kernel doesn't use: the numbers of places in scripts follow.
+// This marker, which the kernel doesn't use, precedes the numbers of script lines.
 inline constexpr uint64_t script_marker = static_cast<uint64_t>(-1);
-// The same: what called the interpreter follows, so the first address is one that a call returns
-// to.
+// Our own marker before the interpreter's callers, whose first address is a return address.
 inline constexpr uint64_t caller_marker = static_cast<uint64_t>(-2);
-// The same: it stands for a frame of a virtual machine until its functions are put there.
+// Our own marker for a virtual machine's frame, until its functions replace the marker.
 inline constexpr uint64_t machine_marker = static_cast<uint64_t>(-3);
 // Markers are above all addresses.
 inline constexpr uint64_t marker_min = static_cast<uint64_t>(-4095);
@@ -51,7 +50,7 @@ bool read_sample(std::span<const char> record, StackSample& sample);
 // One thread takes the samples, and another one may look at them before.
 class SampleRing {
  public:
-  // The sizes of records are multiples of it.
+  // The size of every record is a multiple of this number.
   static constexpr size_t record_unit = 8;
 
   // `descriptor` is that of the event, which this object closes.
@@ -65,23 +64,22 @@ class SampleRing {
   int cpu() const { return cpu_; }
   int descriptor() const { return descriptor_; }
 
-  // Hands over what has come since the last time. Returns how many samples were lost because nobody
-  // took them in time. `resumed` gets the threads that run again, if threads that stop are sampled.
+  // Passes on the samples since the last call. Returns how many were lost because they weren't read
+  // in time. `resumed` gets the threads that run again, if waiting threads are sampled.
   uint64_t take(const std::function<void(const StackSample&)>& visit,
                 std::vector<ResumedThread>* resumed);
 
-  // From now on until it ends, samples can only be taken once they have been looked at, unless that
-  // takes too long.
+  // Until end_looking(), take() only returns samples that look() has seen, unless that lags.
   void begin_looking();
   void end_looking() { is_looked_at_ = false; }
-  // Shows what has come since the last time, without the copies of the stacks.
+  // Visits the samples that have arrived since the last call, without their stack copies.
   void look(const std::function<void(const StackSample&)>& visit);
 
   static size_t data_bytes();
   static size_t memory_bytes();
 
  private:
-  // The part that may be taken.
+  // Returns the position up to which samples may be taken.
   uint64_t end_of_taking(uint64_t head) const;
   // Copies a part that may begin at the end of the memory, and end at its front.
   void copy(uint64_t position, size_t size, std::vector<uint64_t>& words) const;

@@ -10,8 +10,8 @@
 namespace alloy::pyroscope::ebpf {
 namespace {
 
-// Without the right to go first, the thread may wait for its turn. It still runs where the sampled
-// thread did, so that one mostly waits as well.
+// Without permission for a high priority, the thread may have to wait for the CPU. It still runs on
+// the sampled thread's CPU, so that thread mostly waits as well.
 void go_first_on(int cpu) {
   cpu_set_t cpus;
   CPU_ZERO(&cpus);

@@ -1,5 +1,5 @@
-// Looks at samples as soon as the kernel has taken them. On each CPU, that is a thread which stops
-// the one that was sampled: until both go on, everything in the program's memory is as it was.
+// Examines samples as soon as the kernel has taken them. On each CPU, a thread preempts the sampled
+// thread, so the program's memory stays unchanged while it is read.
 #pragma once
 
 #include <functional>
@@ -16,8 +16,8 @@ class SampleWatch {
  public:
   using Visit = std::function<void(const StackSample&)>;
 
-  // `events`, which have to wake and outlive it, can be taken meanwhile. Calls `visit` on several
-  // threads at once.
+  // `events` must have the option `wakes` and outlive the watch. Their samples can still be taken
+  // meanwhile. `visit` is called on several threads at once.
   static Result<std::unique_ptr<SampleWatch>> start(const PerfEvents& events, Visit visit);
   // Waits for its threads.
   ~SampleWatch();

@@ -11,7 +11,7 @@ void put_script(const ScriptStack& script, ScriptPlaces& places, std::vector<uin
   const std::vector<uint64_t> program(std::next(in_program), addresses.end());
   addresses.erase(std::next(in_program), addresses.end());
   std::span<const ScriptFrame> left = script.frames;
-  // Up to where the interpreter was called anew.
+  // Adds the script's functions up to the next nested call of the interpreter.
   const auto add_functions = [&] {
     addresses.push_back(script_marker);
     while (!left.empty()) {
@@ -22,7 +22,7 @@ void put_script(const ScriptStack& script, ScriptPlaces& places, std::vector<uin
     }
   };
   for (size_t i = 0; i < program.size(); ++i) {
-    // The innermost one isn't where a call returns to.
+    // The innermost address isn't a return address, so it needs no adjustment.
     const bool runs_script =
         program[i] == machine_marker || script.loop.contains(program[i] - (i == 0 ? 0 : 1));
     if (left.empty() || !runs_script) {
@@ -33,7 +33,7 @@ void put_script(const ScriptStack& script, ScriptPlaces& places, std::vector<uin
     if (script.callers == ScriptStack::Callers::hidden) return;
     addresses.push_back(caller_marker);
   }
-  // The stack wasn't found to its end.
+  // If the native stack is incomplete, the remaining script functions are appended.
   while (!left.empty()) add_functions();
 }
 

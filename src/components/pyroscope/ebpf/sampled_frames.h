@@ -14,8 +14,8 @@ namespace alloy::pyroscope::ebpf {
 
 enum class FrameKind : uint8_t { kernel, program, script };
 
-// Calls `visit(kind, address)` for each frame, the innermost first. Where calls return to is no
-// part of them, but one less is. Places in scripts have a number instead of an address.
+// Calls `visit(kind, address)` for each frame, the innermost first. Return addresses are reduced by
+// one, to lie within the call. Script lines have a number instead of an address.
 template <class Visit>
 void visit_frames(const std::vector<uint64_t>& addresses, const Visit& visit) {
   FrameKind kind = FrameKind::program;
@@ -25,7 +25,7 @@ void visit_frames(const std::vector<uint64_t>& addresses, const Visit& visit) {
       kind = address == kernel_marker   ? FrameKind::kernel
              : address == script_marker ? FrameKind::script
                                         : FrameKind::program;
-      is_innermost = address != caller_marker;  // In the program, the one that called the kernel.
+      is_innermost = address != caller_marker;  // Only callers begin with a return address.
       continue;
     }
     const bool is_return = !std::exchange(is_innermost, false) && kind != FrameKind::script;

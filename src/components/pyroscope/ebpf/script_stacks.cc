@@ -6,7 +6,7 @@
 namespace alloy::pyroscope::ebpf {
 namespace {
 
-// Samples that the kernel had no room for leave theirs behind.
+// A limit is needed, because samples that the kernel has dropped leave their stacks behind.
 constexpr size_t untaken_stacks_max = 10'000;
 
 }  // namespace
@@ -14,7 +14,7 @@ constexpr size_t untaken_stacks_max = 10'000;
 void ScriptStacks::set_targets(const ProcessTargets& targets) {
   const MutexLock lock(mutex_);
   targets_ = std::make_shared<ProcessTargets>(targets);
-  // Those that weren't profiled may be from now on.
+  // Processes that weren't profiled may be targets now, so they are examined again.
   std::erase_if(processes_, [](const auto& each) { return !each.second->runs_scripts; });
 }
 
@@ -57,7 +57,7 @@ void ScriptStacks::look(const StackSample& sample) {
     if (!process->is_identified) identify(sample.pid, *process);
     if (!process->interpreter) return;
     stack = process->interpreter->read(sample);
-    // It may only have begun, or another program has taken its place, or nobody may read it.
+    // The process may have only just started, may run another program now, or may be unreadable.
     if (stack.frames.empty() && !process->interpreter->is_there())
       process->is_identified = !std::has_single_bit(++process->failures);
   }

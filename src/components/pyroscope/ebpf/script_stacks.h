@@ -21,14 +21,15 @@ class ScriptStacks {
   void set_targets(const ProcessTargets& targets);
   // Finds out whether a process runs scripts.
   void identify(int pid);
-  // Whether there has been any lately.
+  // Tells whether any process has run scripts lately.
   bool has_processes() const;
 
   // Reads the stack of a thread that stands where it was sampled.
   void look(const StackSample& sample);
-  // Returns what look() has found for the same sample; without frames if it was nothing.
+  // Returns the stack that look() has found for the same sample. It has no frames if none was
+  // found.
   ScriptStack take(const StackSample& sample);
-  // Gives up processes that haven't been sampled since the call before the last.
+  // Forgets the processes that haven't been sampled since the call before the last.
   void forget_unused();
 
  private:
@@ -37,14 +38,14 @@ class ScriptStacks {
     uint64_t used = 0;
     Mutex mutex;
     bool is_identified GUARDED_BY(mutex) = false;
-    uint64_t failures GUARDED_BY(mutex) = 0;  // Reading it again is tried ever more rarely.
-    std::unique_ptr<Interpreter> interpreter GUARDED_BY(mutex);  // Null if there is none.
+    uint64_t failures GUARDED_BY(mutex) = 0;  // After failed reads, retries get ever rarer.
+    std::unique_ptr<Interpreter> interpreter GUARDED_BY(mutex);  // Null if the process runs none.
   };
   std::shared_ptr<Process> process_of(int pid);
   void identify(int pid, Process& process) REQUIRES(process.mutex);
 
   InterpreterFinder finder_;
-  mutable Mutex mutex_;  // It also guards `used` in processes.
+  mutable Mutex mutex_;  // The mutex also guards `used` in each process.
   std::shared_ptr<const ProcessTargets> targets_ GUARDED_BY(mutex_) =
       std::make_shared<ProcessTargets>();
   std::unordered_map<int, std::shared_ptr<Process>> processes_ GUARDED_BY(mutex_);

@@ -17,15 +17,15 @@ namespace alloy::pyroscope::ebpf {
 struct MachineFrame {
   Registers registers;
   Halt halt = Halt::call;
-  CopiedStack stack = {};                      // It is empty if only the instruction is known.
-  std::span<const MemoryRegion> regions = {};  // The caller owns them.
-  uint64_t time = 0;                           // That of the sample, in nanoseconds.
+  CopiedStack stack = {};  // The copy is empty if only the instruction is known.
+  std::span<const MemoryRegion> regions = {};  // The caller owns the regions.
+  uint64_t time = 0;                           // The time of the sample, in nanoseconds.
 
   // An address within the instruction that runs, which is the call if the frame waits for one.
   uint64_t running() const { return registers.instruction - (halt == Halt::call ? 1 : 0); }
 };
 
-// Used by one thread at a time; everything blocks, but not for long.
+// Only one thread at a time may use this class. All calls block briefly.
 class VirtualMachine {
  public:
   virtual ~VirtualMachine() = default;
@@ -35,7 +35,7 @@ class VirtualMachine {
   // none if it isn't known. Returns the caller's registers, unless the frame pointer leads to them.
   virtual std::optional<Registers> read(const MachineFrame& frame,
                                         std::vector<ScriptFrame>& functions) = 0;
-  // False once the process has ended or runs another program.
+  // Returns false once the process has ended or runs another program.
   virtual bool is_there() = 0;
 };
 

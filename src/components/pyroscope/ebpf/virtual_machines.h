@@ -10,7 +10,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// Used by one thread at a time; everything blocks.
+// Only one thread at a time may use this class, and all calls block.
 class VirtualMachines {
  public:
   struct Enabled {
@@ -22,7 +22,7 @@ class VirtualMachines {
 
   // Returns null if the process runs none. `regions` are its present ones.
   std::shared_ptr<VirtualMachine> find(int pid, std::span<const MemoryRegion> regions);
-  // Gives up those that nobody has asked for since the call before the last.
+  // Forgets the virtual machines that haven't been used since the call before the last.
   void forget_unused();
 
  private:

@@ -41,7 +41,7 @@ class Enrichment {
     }
   }
 
-  // The target's labels replace those that are there. An empty one is like none, and removes them.
+  // The target's labels replace the profile's. An empty target label removes the profile's label.
   void apply(LabelBuilder& labels) const {
     const auto found = by_value_.find(labels.get(arguments_.profiles_match_label));
     if (found == by_value_.end()) return;
@@ -71,7 +71,7 @@ class Enricher final : public LabelChanger {
 
  private:
   Result<> take(const ProfileBatch& batch) override {
-    // Keeps the labels until the batch is through.
+    // This reference keeps the labels alive until the batch has been passed on.
     const std::shared_ptr<const Enrichment> enrichment = enrichment_.get();
     LabelBuilder labels;
     labels.reset(batch.labels);

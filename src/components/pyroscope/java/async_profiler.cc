@@ -85,7 +85,7 @@ Result<AsyncProfiler> AsyncProfiler::find() {
       "github.com/async-profiler/async-profiler, and say with dist where it is");
 }
 
-// Its name tells versions apart, of which a process can have only one.
+// The copy's name tells library versions apart, since a process can load only one of them.
 Result<std::string> AsyncProfiler::copy_into(int pid, const std::string& folder) const {
   TRY(const std::string content, read_file(library_));
   const std::string path =

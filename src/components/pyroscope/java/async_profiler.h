@@ -14,7 +14,7 @@ class AsyncProfiler {
  public:
   // `folder` is an unpacked release, with lib/libasyncProfiler.so.
   static Result<AsyncProfiler> open(const std::string& folder);
-  // The one that is beside the asprof that PATH leads to, or where libraries usually are.
+  // Finds the library beside the asprof in PATH, or in the usual library folders.
   static Result<AsyncProfiler> find();
 
   // Has the process load the library, which does what `options` say (its "agent arguments").

@@ -23,7 +23,7 @@ namespace alloy::pyroscope::java {
 namespace {
 
 constexpr Duration look_interval = 20ms;
-constexpr int looks_max = 300;  // Six seconds, for a machine that is busy.
+constexpr int looks_max = 300;  // That makes six seconds, enough for a busy machine.
 constexpr std::chrono::seconds answer_time_max{10};
 constexpr size_t answer_bytes_max = 64 << 10;
 
@@ -56,7 +56,7 @@ class Socket {
     }
     return {};
   }
-  // Up to the end.
+  // Reads until the other side closes the socket.
   Result<std::string> read() const {
     std::string text;
     char buffer[1024];
@@ -80,7 +80,7 @@ class Socket {
 
 // Asks the machine to open its socket.
 Result<> invite(int pid, const std::string& socket) {
-  // Another program would end by the signal, as all in Go do although they catch it.
+  // SIGQUIT would end other programs, even those in Go, although they catch it.
   const std::string status = read_file(fmt::format("/proc/{}/status", pid)).value_or("");
   const size_t caught = status.find("\nSigCgt:\t");
   const std::string_view mask =
@@ -91,7 +91,7 @@ Result<> invite(int pid, const std::string& socket) {
   if (!is_caught || !maps || !maps->contains("/libjvm.so"))
     return fail(fmt::format("process {} is no virtual machine of Java", pid));
   const std::string file = fmt::format("/tmp/.attach_pid{}", own_process_id(pid));
-  TRY(create_file_of(pid, file));  // Older ones insist that the file is theirs.
+  TRY(create_file_of(pid, file));  // Older JVMs insist on owning the file.
   ::kill(pid, SIGQUIT);
   int looks = 0;
   while (!has_file_of(pid, socket) && ++looks < looks_max)
@@ -108,7 +108,7 @@ Result<> load_agent(int pid, const std::string& library, const std::string& opti
   if (!has_file_of(pid, path)) TRY(invite(pid, path));
   const Socket socket{};
   TRY(socket.connect(pid, path));
-  // The version, the command and its three arguments; the path is absolute.
+  // The request has the version, the command and three arguments. "true" means an absolute path.
   std::string request;
   for (const std::string_view word :
        {std::string_view("1"), std::string_view("load"), std::string_view(library),
@@ -118,7 +118,7 @@ Result<> load_agent(int pid, const std::string& library, const std::string& opti
   }
   TRY(socket.write(request));
   TRY(const std::string answer, socket.read());
-  // "0\nreturn code: 0", or only the second number in older ones.
+  // The answer is "0\nreturn code: 0". Older JVMs leave out the words before the second number.
   const std::string_view text = trim(answer);
   const size_t code = text.rfind("return code: ");
   const std::string_view result = code == std::string_view::npos ? text : text.substr(code + 13);

@@ -105,7 +105,7 @@ struct Chunk::Element {
     }
     for (uint64_t left = reader.varint(); left > 0 && !reader.is_broken(); --left) {
       if (depth == 0) {
-        reader.take(UINT64_MAX);  // Nobody nests so deeply.
+        reader.take(UINT64_MAX);  // Breaks the reader: no valid file nests this deeply.
         break;
       }
       element.children.push_back(read(reader, texts, depth - 1));
@@ -124,11 +124,11 @@ Result<Chunk> Chunk::read(std::string_view bytes) {
   const auto damaged = [] { return fail("the flight recording is damaged", ErrorKind::invalid); };
   ByteReader header(bytes, 0);
   if (header.take(magic.size()) != magic) return fail("no flight recording", ErrorKind::invalid);
-  header.take(4);  // The version.
+  header.take(4);  // Skips the format's version.
   const uint64_t size = header.big_endian(8);
   const uint64_t pools = header.big_endian(8);
   const uint64_t metadata = header.big_endian(8);
-  header.take(24);  // When it began, how long it took, and when in ticks.
+  header.take(24);  // Skips the start time, the duration and the start in ticks.
   Chunk chunk;
   chunk.ticks_per_second_ = std::max<int64_t>(static_cast<int64_t>(header.big_endian(8)), 1);
   if (size < header_bytes || size > bytes.size()) return damaged();
@@ -140,9 +140,9 @@ Result<Chunk> Chunk::read(std::string_view bytes) {
 
 bool Chunk::read_types(size_t position) {
   ByteReader reader(bytes_, position);
-  reader.varint();  // The size.
+  reader.varint();  // Skips the event's size.
   if (reader.varint() != metadata_event) return false;
-  for (int i = 0; i < 3; ++i) reader.varint();  // Time, duration, id.
+  for (int i = 0; i < 3; ++i) reader.varint();  // Skips time, duration and id.
   std::vector<std::string> texts;
   for (uint64_t left = reader.varint(); left > 0 && !reader.is_broken(); --left)
     texts.push_back(read_text(reader).text);
@@ -240,7 +240,7 @@ RecordedValue Chunk::read_object(ByteReader& reader, const Type& type, int depth
       continue;
     }
     RecordedValue& array = object.parts.emplace_back();
-    // Each element has a byte at least; a type without fields would have none.
+    // The count is limited to the bytes left, since a type without fields would consume none.
     for (uint64_t left = std::min<uint64_t>(reader.varint(), reader.left());
          left > 0 && !reader.is_broken(); --left) {
       array.parts.push_back(read_one());

@@ -16,7 +16,7 @@ class ByteReader {
   size_t left() const { return position_ < bytes_.size() ? bytes_.size() - position_ : 0; }
   std::string_view take(uint64_t size);
   uint64_t big_endian(size_t size);
-  uint64_t varint();  // Seven bits a byte, the ninth has eight.
+  uint64_t varint();  // Each byte has seven bits of the number; the ninth has eight.
 
  private:
   std::string_view bytes_;

@@ -7,7 +7,7 @@
 namespace alloy::pyroscope::java {
 namespace {
 
-// A part of an object by its name, and what it is.
+// A member of an object: its field's description and its value.
 struct Member {
   const Chunk::Field* field = nullptr;
   const RecordedValue* value = nullptr;
@@ -22,7 +22,7 @@ Member find_member(const Chunk& chunk, uint64_t type_id, const RecordedValue& ob
   return {};
 }
 
-// The same, and where it refers to a pool, what is there.
+// Works like find_member(), but resolves a reference into a constant pool.
 Member follow_member(const Chunk& chunk, uint64_t type_id, const RecordedValue& object,
                      std::string_view name) {
   Member member = find_member(chunk, type_id, object, name);
@@ -31,8 +31,8 @@ Member follow_member(const Chunk& chunk, uint64_t type_id, const RecordedValue& 
   return member;
 }
 
-// Texts may be objects that have one, which is called "string" or "name": a class has a symbol,
-// and that a text. `depth` is how far this goes.
+// A text may be nested in members called "string" or "name": a class has a symbol, and that has a
+// text. `depth` limits the nesting.
 std::string_view text_of(const Chunk& chunk, const Member& member, int depth = 3) {
   if (member.value == nullptr || depth == 0) return {};
   if (!member.value->text.empty()) return member.value->text;

@@ -24,18 +24,18 @@ struct RecordedValue {
 class Chunk;
 
 struct RecordedFrame {
-  std::string_view class_name;  // "java/lang/Thread"
+  std::string_view class_name;  // For example, "java/lang/Thread".
   std::string_view method;
   int64_t line = 0;
 };
 
-// Valid during the call that it is given to.
+// An event is only valid during the callback that receives it.
 class RecordedEvent {
  public:
   RecordedEvent(const Chunk& chunk, uint64_t type, const RecordedValue& value)
       : chunk_(chunk), type_(type), value_(value) {}
 
-  std::string_view name() const;  // "jdk.ExecutionSample"
+  std::string_view name() const;  // For example, "jdk.ExecutionSample".
   // Returns a numeric field, or 0 if it doesn't exist.
   int64_t number(std::string_view field) const;
   int64_t nanoseconds(std::string_view field) const;

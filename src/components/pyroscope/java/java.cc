@@ -149,7 +149,7 @@ void Java::distribute(const Arguments& arguments) {
         .target = target, .profiling = arguments.profiling, .folder = arguments.tmp_dir};
     if (choice.has(id)) continue;
     ProfiledProcess* known = choice.keep(id);
-    // The profiles of a new process with the same id are its own.
+    // A new process that reuses the id must be profiled separately.
     if (known != nullptr && !known->is_alive()) {
       choice.drop(id);
     } else if (known != nullptr) {

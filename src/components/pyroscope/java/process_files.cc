@@ -23,7 +23,7 @@ std::string name_of(std::string_view path) { return std::string(path.substr(path
 }  // namespace
 
 uint64_t start_time_of(int pid) {
-  constexpr size_t place = 19;  // Behind the name, which is in brackets and may have any in it.
+  constexpr size_t place = 19;  // The field's index after the name, which may contain brackets.
   const std::string text = read_file(fmt::format("/proc/{}/stat", pid)).value_or("");
   const size_t name_end = text.rfind(") ");
   if (name_end == std::string::npos) return 0;
@@ -56,7 +56,7 @@ Result<> write_program_of(int pid, const std::string& path, std::string_view con
                                  O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0755));
   if (!file) return failed("write", pid, path);
   if (!write_all(file.get(), content)) return std::unexpected(Error::from_errno("write"));
-  ::fchmod(file.get(), 0755);  // Whatever the mask says.
+  ::fchmod(file.get(), 0755);  // Overrides the umask.
   if (::renameat(folder.get(), temporary.c_str(), folder.get(), name.c_str()) != 0)
     return failed("write", pid, path);
   return {};
@@ -72,7 +72,8 @@ Result<> create_file_of(int pid, const std::string& path) {
   if (::stat(fmt::format("/proc/{}", pid).c_str(), &owner) != 0)
     return std::unexpected(Error::from_errno(fmt::format("process {}", pid)));
   TRY(const FileHandle folder, open_folder_of(pid, path));
-  // What is there may be a pipe, or another name of a file that must not change its owner.
+  // An existing file is removed first: it may be a pipe, or a hard link whose owner must not
+  // change.
   const std::string name = name_of(path);
   ::unlinkat(folder.get(), name.c_str(), 0);
   const FileHandle file(

@@ -100,7 +100,7 @@ Task<Result<>> ProfiledProcess::record(Settings settings, StopToken ended) {
   const std::string file = fmt::format("{}/asprof-{}-{}.jfr", settings.folder, ::getpid(), pid_);
   const auto seconds =
       std::chrono::duration_cast<std::chrono::seconds>(settings.profiling.interval).count();
-  // Should this program be gone by then, it ends by itself.
+  // The timeout ends the recording even if this program is gone by then.
   const std::string options =
       fmt::format("start,{},jfr,file={},timeout={}", agent_options(settings.profiling.command()),
                   file, seconds + spare_seconds);

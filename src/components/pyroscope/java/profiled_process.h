@@ -38,12 +38,12 @@ class ProfiledProcess {
   struct Settings {
     Target target;
     ProfilingArguments profiling;
-    std::string folder;  // For recordings, as the process sees it.
+    std::string folder;  // The folder for recordings, as the process sees it.
   };
 
   ProfiledProcess(Environment environment, AsyncProfiler profiler, int pid, Settings settings);
 
-  // From any thread. Settings count from the next recording on.
+  // These methods are thread-safe. New settings apply from the next recording on.
   void update(Settings settings);
   void end() { stop_.request_stop(); }
   ProcessStatus status() const;
@@ -51,7 +51,7 @@ class ProfiledProcess {
   // Tells whether the process still runs; another one may have got its id.
   bool is_alive() const;
 
-  // Until end() is called, `stop` is asked or the process has gone.
+  // Profiles until end() is called, a stop is requested, or the process has gone.
   static Task<> run(std::shared_ptr<ProfiledProcess> self, StopToken stop);
 
  private:
@@ -65,7 +65,7 @@ class ProfiledProcess {
   const Environment environment_;
   const AsyncProfiler profiler_;
   const int pid_;
-  const uint64_t started_;  // As start_time_of() has it.
+  const uint64_t started_;  // The process's start time, from start_time_of().
   StopSource stop_;
   std::string profiler_messages_;  // Only run() uses this.
   mutable Mutex mutex_;

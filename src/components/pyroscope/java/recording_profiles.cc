@@ -157,7 +157,8 @@ class Profiles {
   const RecordingSpan& span_;
   std::string event_;
   int64_t interval_;  // Nanoseconds between samples of the event; 0 means the default.
-  std::optional<int64_t> wall_interval_;  // The same for elapsed time, if it has its own.
+  // The interval of wall-clock samples, if they have their own.
+  std::optional<int64_t> wall_interval_;
   std::map<Kind, NamedProfile> profiles_;
 };
 

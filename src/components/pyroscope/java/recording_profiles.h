@@ -11,7 +11,7 @@
 namespace alloy::pyroscope::java {
 
 struct RecordedProfile {
-  std::string_view name;  // "process_cpu", "memory", "mutex", "block", "wall"
+  std::string_view name;  // One of "process_cpu", "memory", "mutex", "block" and "wall".
   std::string encoded;
   size_t samples = 0;
   std::string event;  // The event that was sampled: "itimer", "cpu", "wall".

@@ -13,7 +13,7 @@ namespace alloy::pyroscope::receive_http {
 
 enum class RpcEncoding : uint8_t { protobuf, json, grpc };
 
-// None for a media type that no call has.
+// Returns nothing if the media type belongs to no supported RPC encoding.
 std::optional<RpcEncoding> rpc_encoding_of(const net::Headers& headers);
 
 // The message of a request, without its frame and compression.

@@ -13,7 +13,7 @@ namespace alloy::pyroscope::receive_http {
 
 class Receipt {
  public:
-  // For one batch of the request.
+  // Returns the delivery for one batch of the request.
   static DeliveryPointer expect(const std::shared_ptr<Receipt>& self) {
     const MutexLock lock(self->mutex_);
     ++self->expected_;
@@ -30,12 +30,12 @@ class Receipt {
     if (!error_.empty()) error_ += "\n";
     error_ += error.empty() ? "the profile was not delivered" : error;
   }
-  // Empty if all went well.
+  // Returns the error message, which is empty if all went well.
   std::string error() const {
     const MutexLock lock(mutex_);
     return error_;
   }
-  // There is no room for the profiles: they may come again.
+  // Notes that there is no room for the profiles, so that the client may retry.
   void set_full() { is_full_ = true; }
   bool is_full() const { return is_full_; }
   // Returns the variable in which writers store the highest status of the backends; 0 means none.

@@ -22,7 +22,7 @@ struct Arguments {
   }
 };
 
-// As many as in Grafana Alloy, where the other HTTP servers have no limit.
+// The default limit is that of Grafana Alloy, whose other HTTP servers have no limit.
 void limit_connections(HttpServerArguments& server) {
   constexpr int64_t connections_default = 16'384;
   if (!server.http) server.http.emplace();

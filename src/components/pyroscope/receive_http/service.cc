@@ -25,8 +25,8 @@ constexpr size_t body_bytes_max = 256 << 20;
 constexpr size_t pushed_series_max = 100'000;
 constexpr size_t series_labels_bytes_max = 4 << 20;
 
-// Nothing but an identifier may follow, or clients would reach what else the backend has, with the
-// credentials of this program.
+// Only an identifier may follow the prefix. Otherwise, clients could reach other paths of the
+// backend with this program's credentials.
 bool is_upload(std::string_view path) {
   if (!path.starts_with(upload_prefix) || path.size() == upload_prefix.size()) return false;
   return std::ranges::all_of(path.substr(upload_prefix.size()), [](char c) {
@@ -51,8 +51,8 @@ std::optional<net::ServerResponse> refuse_call(const net::Headers& headers, RpcE
 
 Task<net::ServerResponse> refuse(net::ServerResponse response) { co_return response; }
 
-// A profile belongs to a service: the name becomes that, unless there is one. Labels without a
-// value don't count.
+// The profile's name becomes its service_name, or its app_name if it has a service already. Labels
+// without a value don't count.
 void name_service(LabelBuilder& labels) {
   labels.erase_if([](const Label& label) { return label.value.empty(); });
   const std::string_view name = labels.get(metric_name_label);

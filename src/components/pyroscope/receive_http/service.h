@@ -30,7 +30,7 @@ class Service {
   static Task<net::ServerResponse> ingest(std::shared_ptr<Service> self,
                                           net::ServerRequest request);
   static Task<net::ServerResponse> push(std::shared_ptr<Service> self, net::ServerRequest request);
-  // In debug_info_calls.cc.
+  // The following methods are defined in debug_info_calls.cc.
   static Task<net::ServerResponse> pass_call(std::shared_ptr<Service> self,
                                              net::ServerRequest request);
   static Task<net::ServerResponse> pass_upload(std::shared_ptr<Service> self,

@@ -84,7 +84,7 @@ class Relabeller final : public LabelChanger {
     return {};
   }
 
-  // Empty if the rules drop it.
+  // Returns the new labels, which are empty if the rules drop the profile.
   LabelSet relabel(const LabelSet& labels) {
     const MutexLock lock(mutex_);
     if (const auto found = known_.find(labels); found != known_.end()) {

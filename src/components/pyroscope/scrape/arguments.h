@@ -13,7 +13,7 @@
 
 namespace alloy::pyroscope::scrape {
 
-// A kind of profile that Go programs offer, and what it is without a block of its own.
+// A kind of profile that Go programs offer, with the defaults that apply without its block.
 struct ProfileKind {
   std::string_view name;
   std::string_view path;

@@ -138,7 +138,7 @@ bool PprofView::read_fields(std::string_view profile) {
   return !fields.is_broken();
 }
 
-// Notes the strings that a field refers to which is passed on as it is.
+// Notes the strings that a field refers to, for fields that are passed on unchanged.
 bool PprofView::read_other(std::string_view message, uint32_t field, uint64_t number) {
   constexpr uint32_t mapping = 3;
   constexpr uint32_t period_type = 11;
@@ -151,7 +151,7 @@ bool PprofView::read_other(std::string_view message, uint32_t field, uint64_t nu
     }
     return !fields.is_broken();
   }
-  // drop_frames, keep_frames, comment, default_sample_type
+  // These fields refer to strings: drop_frames, keep_frames, comment and default_sample_type.
   if (field == 7 || field == 8 || field == 14) other_strings.push_back(number);
   if (field == 13 && message.empty()) other_strings.push_back(number);
   if (field == 13 && !message.empty()) {

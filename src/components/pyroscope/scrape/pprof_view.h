@@ -22,8 +22,8 @@ class PprofView {
     uint32_t end = 0;
   };
   struct Function {
-    std::string_view field;    // As it stands in the profile, with its tag.
-    uint64_t strings[3] = {};  // Name, system name, file.
+    std::string_view field;    // The encoded field, including its tag.
+    uint64_t strings[3] = {};  // The indexes of the name, system name and file.
   };
   struct Location {
     std::string_view field;
@@ -55,7 +55,7 @@ class PprofView {
   std::span<const uint64_t> strings_of(const Sample& sample) const {
     return part(label_strings_, sample.strings);
   }
-  // There is one for each value type.
+  // Returns the sample's values, one for each value type.
   std::span<const int64_t> values_of(const Sample& sample) const {
     return part(values_, sample.values);
   }

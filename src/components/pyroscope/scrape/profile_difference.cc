@@ -60,7 +60,7 @@ class Excerpt {
       out_ += profile_.functions[i].field;
       for (const uint64_t index : profile_.functions[i].strings) use_string(index);
     }
-    // Others refer to strings by their place, so that those without use become empty.
+    // Strings are referred to by index, so unused ones are emptied instead of removed.
     for (size_t i = 0; i < profile_.strings.size(); ++i) {
       protobuf::append_bytes_field(out_, 6,
                                    string_is_used_[i] ? profile_.strings[i] : std::string_view());

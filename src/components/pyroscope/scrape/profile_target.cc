@@ -17,7 +17,7 @@ constexpr std::string_view prefix_label = "__profile_path_prefix__";
 constexpr std::string_view param_prefix = "__param_";
 constexpr std::string_view own_differences_prefix = "godeltaprof_";
 
-// With the port that the scheme implies, so that `instance` has one.
+// Adds the port that the scheme implies, so that `instance` always has a port.
 Result<std::string> full_address(std::string_view address, std::string_view scheme) {
   if (address.empty()) return fail("no address");
   if (address.contains('/')) return fail(quote(address) + " is not a valid hostname");

@@ -8,15 +8,15 @@
 namespace alloy::pyroscope::scrape {
 
 struct ProfileTarget {
-  LabelSet all_labels;  // As debug information shows them.
+  LabelSet all_labels;  // The labels that the debug information shows.
   LabelSet labels;      // The labels of the profiles.
   std::string url;
   Duration measuring = 0s;           // How long the target measures before it responds.
-  bool has_own_differences = false;  // The target subtracts by itself.
-  Target discovered = {};            // What a cluster shares it by.
+  bool has_own_differences = false;  // Whether the target sends delta profiles itself.
+  Target discovered = {};            // A cluster assigns the target by these labels.
 
   std::string_view name() const { return all_labels.get(metric_name_label); }
-  // Targets with one key are the same.
+  // Returns a key that is equal for identical targets.
   std::string key() const;
 };
 

@@ -75,12 +75,12 @@ class Scrape final : public ComponentWith<Arguments> {
   WakeSignal wake_;
   ShedScrapes shed_{logger(), clock(), wake_};
   std::atomic<bool> cluster_has_changed_ = false;
-  ProfilingLoops<std::string, TargetLoop> loops_;  // The key is the key of the target.
+  ProfilingLoops<std::string, TargetLoop> loops_;  // The loops are indexed by ProfileTarget::key().
   static constexpr size_t loop_bytes = 4 << 10;
   TargetRoom room_{loop_bytes};
   std::atomic<bool> is_clustered_ = false;
   Cluster::Subscription offer_;
-  // Both exist while it runs. They come last, so that they go before what they call.
+  // Both subscriptions exist during run(). They come last, so they end before what they call.
   Cluster::Subscription subscription_;
   Cluster::Subscription measuring_;
 };
@@ -125,7 +125,7 @@ TargetList Scrape::own_targets() const {
                     share_of_targets(arguments_.targets, *view_for(options(), *cluster)).own);
 }
 
-// Begins with what is new, ends what is gone, and leaves the others at work.
+// Starts loops for new targets, ends those of removed targets, and leaves the others running.
 void Scrape::distribute() {
   const auto* identity = options().services.find<Identity>();
   const std::string version = identity != nullptr ? identity->version : "";

@@ -64,7 +64,7 @@ Duration TargetLoop::first_pause(Duration interval) const {
   return Duration(static_cast<int64_t>((place + length - now) % length));
 }
 
-// Until the next turn, or the place in another interval.
+// Waits until the next scrape is due, which is recalculated if the interval changes.
 Task<> TargetLoop::wait(SteadyTime* next, StopToken ended) {
   Clock& clock = environment_.clock;
   while (!ended.stop_requested()) {

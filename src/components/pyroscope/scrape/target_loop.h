@@ -46,22 +46,22 @@ class TargetLoop {
     Counter& dropped;
     MetricRegistry& metrics;
     ShedScrapes& shed;
-    MemoryBudget* memory;  // It may be null.
+    MemoryBudget* memory;  // The budget may be null.
     Clock& clock;
     const Logger& logger;
-    AnyExecutor calculating;  // For what would hold up other profiles.
+    AnyExecutor calculating;  // Runs the work that would hold up other profiles.
   };
 
   TargetLoop(Environment environment, ProfileTarget target,
              std::shared_ptr<const LoopSettings> settings);
 
-  // From any thread. Another interval begins at once.
+  // These methods are thread-safe. A changed interval takes effect at once.
   void update(std::shared_ptr<const LoopSettings> settings);
   void end() { stop_.request_stop(); }
   TargetStatus status() const;
   cluster::TargetCost cost(const ClusterView& view) const;
 
-  // Until end() is called or `stop` is asked.
+  // Scrapes until end() is called or a stop is requested.
   static Task<> run(std::shared_ptr<TargetLoop> self, StopToken stop);
 
  private:

@@ -15,7 +15,7 @@ namespace alloy::pyroscope {
 
 struct DebugInfoEndpoint {
   std::shared_ptr<net::HttpClient> client;
-  std::string url;  // Without a slash at its end.
+  std::string url;  // The URL has no trailing slash.
   net::Headers headers;
   Duration upload_timeout = 2min;
 };
@@ -27,7 +27,7 @@ class HasDebugInfoEndpoint {
   virtual std::optional<DebugInfoEndpoint> debug_info_endpoint() const = 0;
 };
 
-// The first one behind these receivers.
+// Returns the first endpoint for symbol uploads that these receivers lead to.
 inline std::optional<DebugInfoEndpoint> find_debug_info_endpoint(
     std::span<const ProfilesReceiverPointer> receivers) {
   for (const ProfilesReceiverPointer& receiver : receivers) {

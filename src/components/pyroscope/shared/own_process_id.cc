@@ -8,7 +8,7 @@
 
 namespace alloy::pyroscope {
 
-// The last one of the list in /proc/pid/status, which begins with the one here.
+// The list NSpid in /proc/pid/status begins with the id in our namespace, and ends with its own.
 int own_process_id(int pid) {
   const std::string status = read_file(fmt::format("/proc/{}/status", pid)).value_or("");
   const size_t at = status.find("\nNSpid:");

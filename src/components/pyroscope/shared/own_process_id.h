@@ -3,7 +3,7 @@
 
 namespace alloy::pyroscope {
 
-// The one that a process, which has the id `pid` here, has in its own namespace.
+// Returns the id that the process `pid` has in its own PID namespace.
 int own_process_id(int pid);
 
 }  // namespace alloy::pyroscope

@@ -31,7 +31,7 @@ class LabelChanger : public ProfilesRelay, public HasDebugInfoEndpoint {
   }
 
  protected:
-  // With these labels, which live as long as the call.
+  // Passes the batch on with these labels, which only have to live during the call.
   Result<> pass_on(ProfileBatch batch, std::span<const Label> labels) {
     batch.labels = labels;
     return fanout().receive(batch);

@@ -25,10 +25,10 @@ class ProfilesThread {
  private:
   Executor& usual_;
   Mutex mutex_;
-  std::unique_ptr<Executor> own_ GUARDED_BY(mutex_);  // Null: not asked for yet.
+  std::unique_ptr<Executor> own_ GUARDED_BY(mutex_);  // Null until it is first needed.
 };
 
-// The program's own; `usual` where there is none.
+// Returns the program's thread for profiles, or `usual` if there is none.
 Executor& profiles_executor(const Services& services, Executor& usual);
 
 }  // namespace alloy::pyroscope

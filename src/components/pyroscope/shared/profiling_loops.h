@@ -10,8 +10,8 @@
 
 namespace alloy::pyroscope {
 
-// A loop has `static Task<> run(std::shared_ptr<Loop>, StopToken)` and end(). All but for_each()
-// on the strand of the component.
+// A loop has `static Task<> run(std::shared_ptr<Loop>, StopToken)` and end(). All methods but
+// for_each() must be called on the component's strand.
 template <class Key, class Loop>
 class ProfilingLoops {
   using Loops = std::map<Key, std::shared_ptr<Loop>>;
@@ -75,7 +75,7 @@ class ProfilingLoops {
     const MutexLock lock(mutex_);
     return loops_.size();
   }
-  // From any thread.
+  // This method is thread-safe.
   template <class Visit>
   void for_each(const Visit& visit) const {
     const MutexLock lock(mutex_);

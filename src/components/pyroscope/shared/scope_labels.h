@@ -5,8 +5,8 @@
 
 namespace alloy::pyroscope {
 
-// A target's own values stay, and our version never stands beside another name. Both texts must
-// outlive the builder's labels.
+// Adds the scope's name and version unless the target has its own. Our version is never combined
+// with another name. Both texts must outlive the builder's labels.
 inline void add_scope_labels(LabelBuilder& labels, std::string_view name,
                              std::string_view version) {
   if (labels.get("otel.scope.name").empty()) labels.set("otel.scope.name", name);

@@ -17,8 +17,8 @@ namespace alloy::pyroscope {
 class StackProfile {
  public:
   struct ValueType {
-    std::string_view type;  // "cpu"
-    std::string_view unit;  // "nanoseconds"
+    std::string_view type;  // For example, "cpu".
+    std::string_view unit;  // For example, "nanoseconds".
   };
   struct Frame {
     std::string_view function;
@@ -42,7 +42,7 @@ class StackProfile {
            std::span<const SampleLabel> labels = {});
 
   size_t size() const { return stacks_.size(); }
-  // The message, not compressed.
+  // Returns the uncompressed pprof message.
   std::string encode(WallTime started, Duration duration) const;
 
  private:
@@ -56,7 +56,7 @@ class StackProfile {
   };
   struct Stack {
     std::vector<uint64_t> locations;
-    std::vector<uint64_t> labels;  // Names and texts in turn.
+    std::vector<uint64_t> labels;  // Label names and values alternate.
     auto operator<=>(const Stack&) const = default;
   };
   uint64_t intern(std::string_view text);

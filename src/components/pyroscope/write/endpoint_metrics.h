@@ -9,7 +9,7 @@
 
 namespace alloy::pyroscope::write {
 
-// Series begin with the first thing that they count. From any thread.
+// A metric's series only appears once it has something to count. The class is thread-safe.
 class EndpointMetrics {
  public:
   EndpointMetrics(MetricRegistry& registry, std::string url)
@@ -22,7 +22,7 @@ class EndpointMetrics {
   void observe(Kind kind, double seconds);
 
  private:
-  // Null until the series begins. Looking it up takes longer than counting.
+  // Caches a series, since looking it up takes longer than counting. It is null until first use.
   using CounterSlot = std::atomic<Counter*>;
   using HistogramSlot = std::atomic<Histogram*>;
 
@@ -36,7 +36,7 @@ class EndpointMetrics {
   CounterSlot dropped_bytes_ = nullptr;
   CounterSlot dropped_profiles_ = nullptr;
   CounterSlot retries_ = nullptr;
-  HistogramSlot latencies_[2] = {nullptr, nullptr};  // By kind.
+  HistogramSlot latencies_[2] = {nullptr, nullptr};  // One histogram for each kind of request.
 };
 
 }  // namespace alloy::pyroscope::write

@@ -154,7 +154,7 @@ std::optional<Answer> EndpointObserver::review(queue::Record& record,
       error.message =
           fmt::format("invalid content-type: \"{}\"; expecting \"{}\"", type, push_type);
     answer.error = error.to_string();
-    // As in Grafana Alloy, the setting is about what Pyroscope itself says.
+    // As in Grafana Alloy, retry_on_429 goes by the error code in Pyroscope's answer.
     is_retried =
         error.code == "resource_exhausted" ? retry_on_429 : is_retried || may_pass(error.code);
     // A proxy's 413 has no code of Connect. The same request would never get through.

@@ -48,7 +48,7 @@ Outbox::Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
   write_behind_->set_limit(requests_usual);
 }
 
-// Unique also beside what an earlier process left: the time, and later than the last one.
+// Ids are based on the time and always rise, so they differ from those of an earlier process too.
 int64_t Outbox::next_id() {
   last_id_ = std::max<int64_t>(last_id_ + 1, clock_.wall().time_since_epoch().count());
   return last_id_;
@@ -72,7 +72,7 @@ Result<> Outbox::receive(const ProfileBatch& batch) {
     record.info.time_min = record.info.time_max = next_id();
     // Senders that all wait through an outage can't pass on their next profiles, and drop them.
     was_wait_in_vain_ = was_wait_in_vain_ && has_backlog();
-    // Before the record is there: it may be sent at once.
+    // The client is registered before the record is added, because that may be sent at once.
     if (batch.delivery && !endpoints_.empty() && !was_wait_in_vain_) {
       waiting_.emplace(record.info.time_min,
                        Waiting{.delivery = batch.delivery,
@@ -113,7 +113,7 @@ static void raise_to(std::atomic<int>& highest, int status) {
 }
 
 void Outbox::settle(const queue::Record& record, const outgoing::Answer* refusal) {
-  Waiting settled;  // Let go of without the lock: its sender goes on from there.
+  Waiting settled;  // Destroyed after unlocking, because that resumes its sender.
   const MutexLock lock(mutex_);
   const auto found = waiting_.find(record.header.info.time_min);
   if (found == waiting_.end()) return;
@@ -142,7 +142,7 @@ bool Outbox::release_overdue() {
   return !waiting_.empty();
 }
 
-// No coroutine, so that profiles can be sent directly from the call on.
+// This isn't a coroutine, so that direct sending starts with the call itself.
 Task<> Outbox::run(std::shared_ptr<Outbox> self, StopToken stop) {
   Task<> write_behind = outgoing::WriteBehind::run(self->write_behind_, stop);
   return serve(std::move(self), std::move(write_behind), std::move(stop));

@@ -22,7 +22,7 @@ namespace alloy::pyroscope::write {
 
 class Outbox {
  public:
-  static constexpr size_t requests_usual = 16;  // To one endpoint at a time, without a backlog.
+  static constexpr size_t requests_usual = 16;  // Parallel requests per endpoint without a backlog.
 
   Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
          std::map<std::string, std::string> external_labels, AnyExecutor executor);
@@ -37,13 +37,13 @@ class Outbox {
 
   // The names of the readers that send what goes in here.
   void set_endpoints(std::vector<std::string> keys);
-  // One of them is through with a record, which it refused if there is an answer.
+  // Notes that a reader has finished a record. `refusal` is null unless the endpoint refused it.
   void settle(const queue::Record& record, const outgoing::Answer* refusal);
 
-  // Puts what is on its way into the queue.
+  // Stores the profiles that are being sent directly in the queue.
   void seal() { log_->write_borrowed(); }
-  // Tells senders that have waited long enough that their profiles are safe, until asked to stop.
-  // Only meanwhile, profiles are sent directly.
+  // Until it is stopped, tells senders that have waited long enough that their profiles are safe.
+  // Profiles are only sent directly while this runs.
   static Task<> run(std::shared_ptr<Outbox> self, StopToken stop);
   const std::shared_ptr<queue::Log>& log() const { return log_; }
 
@@ -69,7 +69,7 @@ class Outbox {
   mutable Mutex mutex_;
   std::vector<std::string> endpoints_ GUARDED_BY(mutex_);
   int64_t last_id_ GUARDED_BY(mutex_) = 0;
-  // That of a sender, since there was last no backlog.
+  // Set if a sender has waited in vain since the current backlog began.
   bool was_wait_in_vain_ GUARDED_BY(mutex_) = false;
   std::map<int64_t, Waiting> waiting_ GUARDED_BY(mutex_);  // The key is the id in the record.
 };

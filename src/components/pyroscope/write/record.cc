@@ -17,7 +17,7 @@ constexpr uint32_t query_field = 2;
 constexpr uint32_t type_field = 3;
 constexpr uint32_t body_field = 4;
 
-// Labels with two underscores in front are for components, but for these.
+// Labels that begin with two underscores are internal, except for `__name__` and `__delta__`.
 bool is_private(const Label& label) {
   return label.name.starts_with("__") && label.name != metric_name_label &&
          label.name != "__delta__";

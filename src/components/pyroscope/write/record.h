@@ -17,7 +17,7 @@ inline constexpr size_t bytes_count = 1;
 
 // The request that a record becomes. Its texts are views into the record.
 struct OutgoingProfile {
-  bool is_ingest = false;  // Otherwise, it is a PushRequest.
+  bool is_ingest = false;  // If it is false, the request is a PushRequest.
   std::string_view query;
   std::string_view content_type;
   std::string_view body;
@@ -27,14 +27,14 @@ struct OutgoingProfile {
 // has them.
 struct EncodedProfile {
   struct Inserted {
-    size_t place = 0;  // In the frame.
+    size_t place = 0;  // The offset in `frame` at which the profile is inserted.
     std::string_view profile;
   };
   queue::RecordInfo info;
-  std::string frame;  // Everything else.
+  std::string frame;  // The record without the profiles' data.
   std::vector<Inserted> profiles;
 
-  // As long as this object and the batch are there.
+  // The views are valid as long as this object and the batch are.
   std::vector<std::string_view> parts() const;
 };
 

@@ -24,7 +24,7 @@ namespace {
 // About as long as the default number of attempts takes.
 constexpr Duration trial_max = 5min;
 
-// Decides which endpoints can share a queue: all that get the same labels, so all of them.
+// Endpoints with the same external labels can share a queue, so all endpoints do.
 struct Settings {
   std::map<std::string, std::string> external_labels;
 
@@ -107,7 +107,7 @@ class WriterInput final : public outgoing::WriterInput<ProfileBatch, Outbox>,
   std::optional<DebugInfoEndpoint> endpoint_ GUARDED_BY(mutex_);
 };
 
-// Each record is whole when it is there: no process leaves an open one.
+// Records are always written whole, so there is never an open request to finish.
 bool finish_nothing(std::span<const char>, queue::RecordInfo&, std::string&) { return false; }
 
 class Write final : public ComponentWith<Arguments, Exports>,

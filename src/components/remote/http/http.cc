@@ -55,7 +55,7 @@ struct Exports {
   }
 };
 
-// An answer is configuration or credentials: nothing that is this large.
+// Responses hold configuration or credentials, so they never need to be this large.
 constexpr size_t content_bytes_max = size_t{64} << 20;
 
 class Http final : public AwaitingComponentWith<Arguments, Exports> {
@@ -76,7 +76,7 @@ class Http final : public AwaitingComponentWith<Arguments, Exports> {
   void publish(const Setup& setup, std::string content);
 
   std::shared_ptr<const Setup> setup_;
-  StopSource updated_;  // Asked when there is another setup.
+  StopSource updated_;  // Triggered when the setup is replaced.
 };
 
 Task<Result<>> Http::update(Arguments arguments) {
@@ -110,7 +110,7 @@ Task<Result<std::string>> Http::ask(std::shared_ptr<const Setup> setup, StopToke
                        .body_size_max = content_bytes_max,
                        .decoding = net::Decoding::none};
   for (const auto& [name, value] : arguments.headers) {
-    // The URL alone says which host is asked.
+    // A configured Host header is ignored, because the URL alone determines the host.
     if (!net::equals_ignoring_case(name, "Host")) request.headers.add(name, value);
   }
   auto response = co_await setup->client->fetch(std::move(request), std::move(stop));
@@ -129,7 +129,7 @@ void Http::publish(const Setup& setup, std::string content) {
 Task<> Http::run(StopToken stop) {
   while (!stop.stop_requested()) {
     const auto setup = setup_;
-    // An update has asked already, and begins a new period.
+    // An update has just fetched the content itself, so it restarts the polling period.
     const EitherStop pause(stop, updated_.get_token());
     if (co_await clock().sleep(setup->arguments.poll_frequency, pause.token()) != Wake::elapsed)
       continue;

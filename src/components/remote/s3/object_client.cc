@@ -12,7 +12,7 @@
 namespace alloy::remote::s3 {
 namespace {
 
-// An object is configuration or credentials: nothing that is this large.
+// Objects hold configuration or credentials, so they never need to be this large.
 constexpr size_t content_bytes_max = size_t{64} << 20;
 constexpr std::string_view region_of_signatures = "us-east-1";
 

@@ -49,12 +49,12 @@ Result<ObjectPath> parse_object_path(std::string_view path);
 // Returns the URL of an object. The bucket is part of the host name if possible.
 std::string object_url(const ObjectPath& path, const ClientArguments& arguments);
 
-// All calls on one strand.
+// All methods must be called on the same strand.
 class ObjectClient {
  public:
   static Result<std::unique_ptr<ObjectClient>> create(ObjectPath path, ClientArguments arguments,
                                                       Executor& executor, Clock& clock);
-  // Tries again what may pass, a few times.
+  // Retries transient failures a few times.
   Task<Result<std::string>> get(StopToken stop);
 
  private:

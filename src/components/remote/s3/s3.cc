@@ -56,9 +56,9 @@ class S3 final : public AwaitingComponentWith<Arguments, Exports> {
   Gauge& accessed_;
   std::shared_ptr<const Setup> setup_;
   bool is_running_ = false;
-  // Its users were tried with the text of a copy, so run() needs no other.
+  // Set if a reload's trial has fetched the content already, so run() needn't fetch it again.
   bool is_prepared_ = false;
-  StopSource updated_;  // Asked when there is another setup.
+  StopSource updated_;  // Triggered when the setup is replaced.
 };
 
 S3::S3(Options options)
@@ -110,7 +110,7 @@ Task<> S3::run(StopToken stop) {
   bool is_due = !is_prepared_;
   while (!stop.stop_requested()) {
     if (is_due) co_await poll(setup_, stop);
-    // An update asks itself, and begins a new period.
+    // An update fetches the object itself, so it restarts the polling period.
     const EitherStop pause(stop, updated_.get_token());
     is_due =
         co_await clock().sleep(setup_->arguments.poll_frequency, pause.token()) == Wake::elapsed;

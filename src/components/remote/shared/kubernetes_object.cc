@@ -67,7 +67,7 @@ void KubernetesObject::publish(Data data) {
 Task<> KubernetesObject::run(StopToken stop) {
   while (!stop.stop_requested()) {
     const auto setup = setup_;
-    // An update has asked already, and begins a new period.
+    // An update has just fetched the object itself, so it restarts the polling period.
     const EitherStop pause(stop, updated_.get_token());
     if (co_await clock().sleep(setup->arguments.poll_frequency, pause.token()) != Wake::elapsed)
       continue;

@@ -39,9 +39,9 @@ struct KubernetesObjectExports {
 
 // A kind of object that has data.
 struct KubernetesDataKind {
-  std::string_view name;    // "secret"
-  std::string_view plural;  // "secrets"
-  bool is_secret;           // Then its data is in base64.
+  std::string_view name;    // For example, "secret".
+  std::string_view plural;  // For example, "secrets".
+  bool is_secret;           // The data of secrets is in base64.
 };
 
 class KubernetesObject
@@ -66,7 +66,7 @@ class KubernetesObject
 
   const KubernetesDataKind& kind_;
   std::shared_ptr<const Setup> setup_;
-  StopSource updated_;  // Asked when there is another setup.
+  StopSource updated_;  // Triggered when the setup is replaced.
 };
 
 }  // namespace alloy::remote

@@ -148,7 +148,7 @@ struct CustomAuth {
   }
 };
 
-// Exactly one of them is given.
+// Exactly one of these authentication methods is set.
 struct AuthArguments {
   std::optional<TokenAuth> token;
   std::optional<AppRoleAuth> approle;

@@ -22,7 +22,7 @@ struct Answer {
   bool is_renewable = false;
   Duration lease{};                         // How long it is valid; 0 means no limit.
   std::string client_token;                 // Only set after a login.
-  std::map<std::string, std::string> data;  // Members that are strings.
+  std::map<std::string, std::string> data;  // The members of the data that are strings.
   std::vector<std::string> others;          // The names of members that aren't valid.
   std::vector<std::string> warnings;
 };
@@ -50,7 +50,7 @@ class Client {
   // Writes, with other values of the namespace and the token where these are given.
   struct Write {
     std::string path;
-    std::string body;  // JSON.
+    std::string body;  // The body is JSON.
     std::string name_space;
     std::string token;
   };

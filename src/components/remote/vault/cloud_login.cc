@@ -29,7 +29,7 @@ Task<Result<std::string>> get(net::HttpClient* client, std::string url, net::Hea
   co_return std::move(response.body);
 }
 
-// A signed question to STS who this is, which Vault asks in its turn.
+// Signs a GetCallerIdentity request, which Vault sends to AWS STS to verify the identity.
 Members signed_identity_request(const AwsAuth& auth, const aws::Credentials& credentials,
                                 const std::string& host, WallTime now) {
   constexpr std::string_view body = "Action=GetCallerIdentity&Version=2011-06-15";

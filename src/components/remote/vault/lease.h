@@ -14,7 +14,7 @@ class Lease {
  public:
   enum class Duty : unsigned char { none, renew, get_anew };
 
-  // Nothing where there is no answer, since nothing had to be asked.
+  // Starts the lease. There is no answer if Vault didn't have to be asked.
   void begin(std::optional<Answer> answer, const Clock& clock) {
     answer_ = std::move(answer);
     has_failed_ = false;
@@ -23,15 +23,15 @@ class Lease {
     first_lease_ = answer_ ? answer_->lease : Duration::zero();
     set_lease(first_lease_, clock);
   }
-  // It was renewed. Near the end of the longest time that it may live, renewals get shorter and
-  // shorter; Vault says 0 in the last second.
+  // Records a renewal. Near the lease's maximum lifetime, renewals get shorter and shorter; Vault
+  // says 0 in the last second.
   void extend(Duration lease, const Clock& clock) {
     is_ending_ = lease <= first_lease_ / 10;
     set_lease(lease, clock);
   }
-  // Renewing has failed: not again before the pause is over.
+  // Records a failed renewal, which is retried after a pause.
   void postpone(const Clock& clock) { retry_at_ = clock.steady() + retry_pause; }
-  // Getting it has failed: to be tried again after the pause.
+  // Records that the token or secret couldn't be obtained. That is retried after a pause.
   void fail(const Clock& clock) {
     postpone(clock);
     has_failed_ = true;
@@ -87,7 +87,7 @@ class Lease {
   Duration lease_{};
   SteadyTime retry_at_{};
   Duration first_lease_{};
-  bool is_ending_ = false;  // It can't be renewed for long any more.
+  bool is_ending_ = false;  // Set once the lease is close to its maximum lifetime.
   bool has_failed_ = false;
 };
 

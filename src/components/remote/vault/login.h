@@ -15,7 +15,7 @@ struct LoginContext {
   std::string nonce;  // Vault recognises an EC2 machine by this text the next time.
 };
 
-// The client uses the token from then on. No answer where a token was given.
+// Logs in and gives the client its token. Returns no answer if a token was configured.
 Task<Result<std::optional<Answer>>> log_in(AuthArguments auth, LoginContext context,
                                            StopToken stop);
 

@@ -42,7 +42,7 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
     Counter* reads = nullptr;
     Counter* renewals = nullptr;
   };
-  // The copy that a reload has tried leaves this for the commit.
+  // The login state that a reload's trial copy of the component leaves for the commit.
   struct Session {
     std::string token;
     Lease of_token;
@@ -66,7 +66,7 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
   const std::string nonce_ = random_nonce();
   std::shared_ptr<Setup> setup_;
   SteadyTime reread_at_{};
-  StopSource updated_;   // Asked when there is another setup.
+  StopSource updated_;   // Triggered when the setup is replaced.
   mutable Mutex mutex_;  // The API reads the leases.
   Kept token_ GUARDED_BY(mutex_);
   Kept secret_ GUARDED_BY(mutex_);

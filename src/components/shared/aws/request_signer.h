@@ -48,7 +48,7 @@ class RequestSigner {
         region_(std::move(region)) {}
   static Task<Result<Identity>> find(RequestSigner* self, bool needs_region, StopToken stop);
 
-  const std::unique_ptr<CredentialSource> credentials_;  // Used on the strand only.
+  const std::unique_ptr<CredentialSource> credentials_;  // Only used on the strand.
   const AnyExecutor strand_;
   Clock& clock_;
   std::string region_;  // The region is only accessed on the strand.

@@ -17,11 +17,11 @@ namespace {
 
 constexpr Duration save_interval = 1s;
 constexpr const char* positions_name = "/positions.yml";
-// This file says that another component has gone on from the positions beside it, and when.
+// This file records when another component took over the positions beside it.
 constexpr const char* handed_on_name = "/handed_on";
 
-// Returns the folder from which each log goes on: the first one that has been reading it, or else
-// the one that has come furthest.
+// Returns the folder whose position each log resumes from: the first one that has been reading the
+// log, or else the one that has come furthest.
 Result<std::map<std::string, std::string, std::less<>>> choose_folders(
     const std::vector<PositionsOwner::File>& files, const std::vector<std::string>& folders) {
   std::map<std::string, std::string, std::less<>> chosen;
@@ -114,7 +114,7 @@ std::set<std::string> PositionsOwner::find_relatives() const {
   return folders;
 }
 
-// Those that have stopped earlier come first, so that several readers of one log lose nothing.
+// Components that stopped earlier come first, so that a log with several readers loses nothing.
 std::vector<std::string> PositionsOwner::find_former_folders(const File& file) const {
   std::multimap<int64_t, std::string> by_age;
   for (const std::string& folder : find_relatives()) {
@@ -122,7 +122,7 @@ std::vector<std::string> PositionsOwner::find_former_folders(const File& file) c
     // One change of the configuration may give a log to several components.
     const auto handed_on = inspect(folder + handed_on_name);
     if (!saved || (handed_on && handed_on->modified_ns < begun_ns_)) continue;
-    // A component that had left before this one came isn't its former name.
+    // A component that was removed before this one started can't be this one under a former name.
     const auto mark = inspect(folder + "/" + std::string(unowned_mark));
     if (mark && mark->born_ns >= saved->modified_ns && mark->born_ns < begun_ns_) continue;
     if (file.wanted) {
@@ -138,7 +138,7 @@ std::vector<std::string> PositionsOwner::find_former_folders(const File& file) c
   return folders;
 }
 
-// After a kill, it is simply done again.
+// If a kill interrupts the takeover, the next start simply repeats it.
 Result<> PositionsOwner::take(const std::vector<File>& files,
                               const std::vector<std::string>& folders) const {
   if (!folders.empty()) TRY(make_private_folder(folder_));
@@ -163,7 +163,7 @@ Result<> PositionsOwner::take(const std::vector<File>& files,
   ::unlink((folder_ + handed_on_name).c_str());
   for (const std::string& folder : folders) {
     logger_.info("going on where another component has stopped", {{"positions", folder}});
-    // Another heir may be writing it at the same time.
+    // Another component that inherits the positions may write this file at the same time.
     if (auto marked = replace_private_file(folder + handed_on_name, "");
         !marked && !inspect(folder + handed_on_name))
       return marked;

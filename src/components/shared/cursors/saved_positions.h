@@ -17,8 +17,8 @@ namespace alloy {
 // Makes the component's directory, and reads its positions.yml.
 Task<Result<std::shared_ptr<PositionsFile>>> open_saved_positions(const Options& component);
 
-// Lets a source that has no positions go on from those of a removed component of its type, so that
-// it can be renamed or moved into a module. Each such source has one for all of its life.
+// Lets a source without positions resume from those of a removed component of its type, so that it
+// can be renamed or moved into a module. Each such source keeps one instance for its whole life.
 class PositionsOwner {
  public:
   explicit PositionsOwner(const Options& component);
@@ -26,8 +26,8 @@ class PositionsOwner {
   // Says what an entry means, for a source that reads many logs. It inherits the positions of all
   // logs, also of those that it never reads, so a later heir has to tell which ones are current.
   struct Entry {
-    std::string_view log;       // It is the same in all files, and borrowed from the key.
-    bool says_is_read = false;  // Otherwise its value begins with a number that rises.
+    std::string_view log;       // The log's name, equal in all files; a view into the key.
+    bool says_is_read = false;  // If false, the value begins with a rising number.
   };
   struct File {
     PositionsFile* positions;
@@ -66,7 +66,7 @@ class PositionsOwner {
 // Saves what has changed every second until asked to stop.
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,
                    StopToken stop);
-// The last time, when nothing changes any more.
+// Saves the positions one last time, when they no longer change.
 Task<> save_at_last(std::shared_ptr<PositionsFile> positions, Executor& executor);
 
 }  // namespace alloy

@@ -8,7 +8,7 @@
 
 namespace alloy {
 
-// Returns all of them in the form of blocks. A discovery's list can be long, so the view shares it
+// Returns all targets in the form of blocks. A discovery's list can be long, so the view shares it
 // and only reads one target at a time.
 template <class Block>
 auto all_targets(std::vector<Block> blocks, TargetList list, Block (*read)(const Target&)) {

@@ -39,7 +39,7 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
   void when_committed(int64_t end, std::function<void()> done);
   // Tells the stages that hold lines whether more lines may follow.
   void set_source_state(SourceState state) { state_ = state; }
-  // Tells them that all lines which the log had at this time have been passed on.
+  // Tells the stages that all lines which the log had at this time have been passed on.
   void set_caught_up(SteadyTime time) { caught_up_ = time; }
   // Tells whether everything has been acknowledged.
   bool is_settled() const;
@@ -58,8 +58,8 @@ class DeliveryLedger : public std::enable_shared_from_this<DeliveryLedger> {
 
   std::atomic<SourceState> state_ = SourceState::open;
   std::atomic<SteadyTime> caught_up_ = SteadyTime::min();
-  const std::shared_ptr<ReadMarks> marks_;  // It keeps the mark's memory mapped.
-  const std::shared_ptr<const void> log_;   // See log_of().
+  const std::shared_ptr<ReadMarks> marks_;  // Keeps the mark's memory mapped.
+  const std::shared_ptr<const void> log_;   // The log's identity; see log_of().
   mutable Mutex mutex_;
   std::optional<ReadMark> mark_ GUARDED_BY(mutex_);
   int64_t committed_ GUARDED_BY(mutex_);

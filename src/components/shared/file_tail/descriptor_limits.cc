@@ -23,8 +23,8 @@ DescriptorLimits descriptor_limits() {
   const int64_t all = open_files_max();
   const int64_t reserve = std::min(std::clamp<int64_t>(all / 16, 64, 2048), all / 4);
   // A closed file can be deleted with unread lines, so as many files as possible are kept open. But
-  // others get the lowest free numbers too, and files must still have turns when they use the
-  // whole reserve.
+  // other parts of the program take the lowest free descriptors too, and logs must still be
+  // readable in turns when those parts use the whole reserve.
   return {.kept = all - 2 * reserve - reserve / 4,
           .opened = all - reserve,
           .free_min = static_cast<size_t>(std::min<int64_t>(reserve, 64) * 3 / 4)};

@@ -20,8 +20,8 @@ struct DescriptorLimits {
 
 DescriptorLimits descriptor_limits();
 
-// Fails unless this many files can be opened. It doesn't try that, since a search on another thread
-// would find no descriptor meanwhile, and take its files for gone.
+// Fails unless this many files can be opened. It doesn't test that by opening them, since a search
+// on another thread would then get no descriptor, and conclude that its files are gone.
 Result<> check_free_descriptors(size_t count);
 
 }  // namespace alloy::file_tail

@@ -84,7 +84,7 @@ Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
   if (begin == 0) {
     TRY(follow_byte_order(encoding_, source()));
   }
-  drop_source();  // An archive may wait long for its turn.
+  drop_source();  // Frees the decompressor, since an archive may wait long for its turn.
   if (position_ < begin) {
     position_ = scanned_ = begin;
     mark_.set_offset(begin);
@@ -293,10 +293,10 @@ Result<std::optional<Range>> LogFile::find_piece(ReadBuffers& buffers) {
 // Reads the next whole lines into the buffer. What has been searched for a newline before is not
 // searched again, so that a long line that grows slowly costs nothing.
 Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
-  size_t wanted = suspect_region_ ? 4096 : chunk_bytes;  // A suspect region is read by line.
+  size_t wanted = suspect_region_ ? 4096 : chunk_bytes;  // Suspected crash lines are read singly.
   if (position_ == 0 && encoding_.newline().size() == 2) {
     TRY(follow_byte_order(encoding_, source()));
-    scanned_ = 0;  // The last search may have been for the other newline.
+    scanned_ = 0;  // The last search may have assumed the other byte order.
   }
   while (true) {
     make_room(buffers, chunk_bytes);
@@ -436,7 +436,7 @@ size_t LogFile::split(std::string_view text, int64_t offset, size_t lines_max, R
     entries.push_back({.labels = &labels, .timestamp_ns = timestamp++, .line = line});
   }
   last_timestamp_ns_ = timestamp - 1;
-  size_t begin = 0;  // The buffer of decoded text may have moved until now.
+  size_t begin = 0;  // Views are only made now, as the buffer of decoded text may have moved.
   for (size_t i = 0; i < ends.size(); ++i) {
     entries[i].line = std::string_view(buffers.text).substr(begin, ends[i].in_text - 1 - begin);
     begin = ends[i].in_text;

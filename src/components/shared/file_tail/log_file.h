@@ -71,14 +71,14 @@ struct ReadEnvironment {
 // Buffers that the reading thread lends to one file after another.
 struct ReadBuffers {
   std::vector<char> bytes;
-  std::string text;  // It has the decoded lines, each with a newline.
+  std::string text;  // The decoded lines, each with a newline.
   struct LineEnd {
     size_t in_text = 0;
     int64_t in_file = 0;
   };
   std::vector<LineEnd> ends;
   LogBatchBuilder batch;
-  outgoing::LineOwner owner;  // The lines of the present turn belong to it.
+  outgoing::LineOwner owner;  // The owner of the lines that are read in this turn.
 };
 
 // The counters that a target's files share.
@@ -124,7 +124,7 @@ class LogFile {
   // Lifts the limit that check() sets, for a file that has left its path and isn't checked any
   // more.
   void forget_check() { checked_.reset(); }
-  // Makes further text wait for the next check(), since it may be that of a later generation.
+  // Makes new text wait for the next check(), since the file may have been rewritten meanwhile.
   void revoke_check() { checked_ = Checked{.modified_ns = -1}; }
   // Tells whether the file is known to have lost no text since check().
   bool is_as_checked() const { return !is_modified_since_check() || has_checked_end(); }
@@ -156,11 +156,11 @@ class LogFile {
   Progress read_some(ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
   // Passes on the text after the last newline as a line. Call it only at the end of the file.
   Progress read_rest(ReadBuffers& buffers, const Series& labels, ReadCounters& counters);
-  // Says what has become of that text if a truncation may have cut its line in two.
+  // The state of an unfinished last line that a truncation may have cut in two.
   enum class Joining : unsigned char { none, awaits_end, joined };
-  // Makes it the beginning of the first line of `next`, which has what was written afterwards.
+  // Prepends the unfinished last line to the first line of `next`, which has the later text.
   Joining join_rest_to(LogFile& next, ReadBuffers& buffers);
-  // Returns whether that line has been passed on. Otherwise, the text is this file's again.
+  // Returns whether the joined line has been passed on. If not, its start returns to this file.
   bool settle_joined_rest();
   const std::string& error() const { return error_; }
   // Returns the time since which reads have failed, or nothing if the last read succeeded.
@@ -250,7 +250,8 @@ class LogFile {
     std::string text;
     Range range;
     std::shared_ptr<DeliveryLedger> ledger;
-    std::optional<int64_t> continued_at;  // This is an offset in the next file.
+    // The offset at which the line continues in the next file.
+    std::optional<int64_t> continued_at;
     bool is_passed_on = false;
   };
 
@@ -315,7 +316,7 @@ class LogFile {
   Head head_;
   Print print_;  // Describes the last bytes that were read.
   WholeText whole_;
-  std::vector<Print> samples_;  // They describe the text before 2, 4, 8 and up to 64 KiB.
+  std::vector<Print> samples_;  // Fingerprints of the text before 2, 4, 8 and up to 64 KiB.
   int64_t begun_ns_ = 0;        // The time of the first read, or 0 if an earlier run did it.
   int64_t position_;            // All data before this offset was passed on at least once.
   int64_t scanned_;             // There is no newline between position_ and this offset.

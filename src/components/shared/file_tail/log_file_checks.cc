@@ -11,7 +11,7 @@ namespace {
 // the maximum time, because the writing may never pause.
 constexpr Duration rewrite_timeout = 100ms;
 constexpr Duration rewrite_time_max = 1s;
-// A log that is downloaded over itself may stall for so long, and take so long in all.
+// A download over the log may stall for `transfer_timeout`, and last `transfer_time_max` in all.
 constexpr Duration transfer_timeout = 5s;
 constexpr Duration transfer_time_max = 60s;
 
@@ -76,7 +76,7 @@ void LogFile::note_whole_text(int64_t end) {
     environment_.marks->set_whole_text(mark_, whole);
 }
 
-// The next run of a job may begin with the same banner, and must not wait once it has passed that.
+// The next run of a job may begin with the same banner, and must not wait once its text differs.
 bool LogFile::may_regain_text() const {
   const auto agrees = [&](const Print& sample) { return sample.agrees(file_.get()); };
   return size_ == 0 || (head_.matches(file_.get()) && std::ranges::all_of(samples_, agrees));

@@ -22,7 +22,7 @@ namespace {
 // Crashes are noted per region of this size. A batch's lines begin in at most two adjacent regions.
 constexpr int64_t region_bytes = int64_t{256} << 10;
 constexpr size_t example_bytes_max = 2 << 10;
-// The note of a line has this weight once the line has been passed on, and a stage may hold it.
+// The weight of a line's crash note once the line has been passed on, and a stage may hold it.
 constexpr uint64_t held_line_weight = 2;
 
 std::shared_ptr<CrashNote> note_of(const CrashWatch& watch, Inode file, int64_t place,
@@ -58,8 +58,8 @@ bool LogFile::find_suspect_region() {
   return suspect_region_.has_value();
 }
 
-// A living note is blamed for what a stage does with the lines that it holds (see DeferredWork). A
-// region stays suspect until its last line is delivered.
+// While a crash note lives, it is blamed for crashes in stages that hold its lines (see
+// DeferredWork). A region stays suspect until its last line is delivered.
 void LogFile::keep_until_delivered(Range range, std::shared_ptr<const CrashNote> note) {
   const bool ends_region = suspect_region_ && (range.end >= watched_until_ ||
                                                range.end / region_bytes > *suspect_region_ + 1);
@@ -91,7 +91,7 @@ std::optional<LogFile::Progress> LogFile::set_aside_if_deadly(Range range, std::
   const CrashWatch& watch = environment_.crashes;
   const auto note = note_of(watch, inode(), range.begin, line);
   if (note->crashes() == 0) return std::nullopt;
-  // This line has probably only made a stage let go of those before it, so it gets another try.
+  // This line probably just made a stage release the lines that crashed, so it gets another try.
   if (note->crashes() < held_line_weight && set_aside_until_ == range.begin) {
     note->clear();
     return std::nullopt;

@@ -56,7 +56,7 @@ bool LogFile::settle_joined_rest() {
     return false;
   }
   if (committed() < cut_last_->range.end) return true;
-  std::string().swap(cut_last_->text);  // The next file may stay open for long.
+  std::string().swap(cut_last_->text);  // Frees the text, as the next file may stay open for long.
   skip_to(std::exchange(cut_last_, nullptr)->range.end);
   return true;
 }

@@ -6,7 +6,7 @@
 namespace alloy::file_tail {
 
 std::string_view fixed_start(std::string_view pattern) {
-  // Only a pattern that is spelled like its paths has one.
+  // Only an absolute pattern without "..", "/./" or "//" has a fixed start.
   const bool is_plain = pattern.starts_with('/') && !pattern.contains("..") &&
                         !pattern.contains("/./") && !pattern.contains("//");
   if (!is_plain) return "";
@@ -17,7 +17,7 @@ std::string_view fixed_start(std::string_view pattern) {
 std::vector<const Target*> PatternIndex::candidates(const TargetList& patterns,
                                                     std::string_view path) {
   std::vector<const Target*> found;
-  if (path.contains("//")) {  // Such a path matches patterns that it doesn't begin like.
+  if (path.contains("//")) {  // With "//", a path may match patterns that begin differently.
     for (const Target& pattern : patterns) found.push_back(&pattern);
     return found;
   }

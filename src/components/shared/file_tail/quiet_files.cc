@@ -36,7 +36,7 @@ int64_t end_of_old_lines(const FoundFile& file, int64_t size) {
   return text.contains('\0') || (end == 0 && begin > 0) ? size : begin + static_cast<int64_t>(end);
 }
 
-// These files get new times when they are compressed, and only their text shows them to be old.
+// Rotated files get new times when compressed, so only their text shows later that they are old.
 std::vector<OldText> find_old_texts(Directories& directories, const std::string& path) {
   constexpr size_t noted_max = 8;
   const std::string log = behind_links(path);
@@ -110,7 +110,7 @@ bool QuietFiles::enter(const std::string& path, int64_t size) {
     marks_ = *std::move(created);
   }
   for (const ReadMark mark : marks_->find_path(path)) marks_->free(mark);
-  // The log's mark is there first, so that a kill never leaves the others alone.
+  // The log's mark is added first, so that a kill never leaves only those of its rotated files.
   auto mark = add_old_text(*marks_, path, text, offset, begun);
   if (!mark) return false;
   mark->set_modified_ns(size < log->info.size ? std::min(begun, log->info.modified_ns)
@@ -129,7 +129,7 @@ ReadMarks* QuietFiles::open() {
   if (std::exchange(is_looked_for_, true) || folder_.empty() || !inspect(path)) return marks_.get();
   if (auto opened = ReadMarks::open(path)) marks_ = *std::move(opened);
   if (marks_ == nullptr) return nullptr;
-  // The components of this run may replace those that left the logs out in the last one.
+  // Stored marks count as just seen, since this run's components may replace those of the last run.
   swept_ns_ = file_time_now();
   for (const uint64_t key : marks_->keys()) {
     const std::vector<ReadMark> marks = marks_->find_key(key);
@@ -192,7 +192,7 @@ void QuietFiles::import(const std::string& folder) {
     imported_.try_emplace(key, size, bits);
 }
 
-// Such a file only has the hash of a path, so the marks are made when the path is met.
+// An imported entry only has the hash of a path, so its marks are made when the path is met.
 void QuietFiles::enter_imported(const std::string& path) {
   MutexLock lock(mutex_);
   const auto entry = imported_.extract(ReadMarks::key_of(path));
@@ -217,7 +217,7 @@ void QuietFiles::tidy() {
   if (open() == nullptr) return;
   (void)marks_->keep_file();  // The marks go on working in memory, and the next call tries again.
   if (!is_due) return;
-  // The time of the last sweep counts, so that a long pause of the process ends nothing.
+  // Entries expire by the time of the last sweep, so that a long pause of the process removes none.
   const int64_t outdated = std::exchange(swept_ns_, file_time_now());
   std::erase_if(seen_, [&](const auto& entry) {
     mutex_.assume_held();

@@ -67,8 +67,8 @@ bool skips_old_text(const Turn& turn, ReadMark quiet) {
   return turn.settings->tail_from_end && quiet.born_ns() <= turn.marks().new_since_ns();
 }
 
-// A search that comes between a rotation and the next log only finds the rotated file, whose target
-// then has nobody to wait for.
+// Tells whether another target reads the log's rotated file. That happens if a search came between
+// the rotation and the next log, so that the file's target had no log to wait for.
 bool has_other_reader(const Turn& turn, ReadMark quiet) {
   OpenFiles& open_files = turn.environment.open_files;
   const RotationContext around = find_context(turn.environment.directories, turn.key.path);
@@ -146,7 +146,8 @@ std::vector<ReadMark> find_quiet_marks(const Turn& turn, const FoundFile& found)
   std::vector<ReadMark> marks = turn.environment.quiet->find(found, turn.marks());
   std::erase_if(marks, [&](ReadMark quiet) {
     if (skips_old_text(turn, quiet)) return false;
-    // A copy only passes the age limit for its new time. An old file shows that there is no limit.
+    // A copy passes the age limit only because of its new mtime. If an old file passes, there is no
+    // limit.
     return !is_other_file(found.info, quiet.identity()) ||
            found.info.modified_ns < std::max(quiet.modified_ns(), quiet.begun_ns());
   });

@@ -64,7 +64,7 @@ Tail::Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef
 void Tail::load() { had_marks_ = files_.load() || stored_position(turn_) > 0; }
 
 Tail::Next Tail::work(ReadBuffers& buffers) {
-  // A turn keeps its labels, so it also keeps the tenant that was there before it took them.
+  // The owner is fetched before the labels, so that this turn's lines keep the matching tenant.
   buffers.owner = route().owner();
   const bool is_paused = buffers.owner == nullptr;
   if (route().is_cut_off()) turn_.environment.leave_rest(*this);
@@ -240,7 +240,7 @@ int64_t Tail::abandon_deleted() {
     const int64_t rest = file.text_size() - (is_refused_ ? file.committed() : file.position());
     if (file.links() > 0 || rest <= 0) continue;
     files_.count_lost(file, rest, "a deleted file was not read to its end before its reader ended");
-    // The next run counts all that its mark shows as not delivered.
+    // The next run counts as lost all text that the file's mark shows as not delivered.
     file.mark().set_print(Print::of_file(file.descriptor(), file.text_size()));
     lost += rest;
   }
@@ -363,7 +363,7 @@ bool Tail::is_over(LogFile& file) const {
   if (is_last && (path_.is_waiting() || now - file.changed_at() < deleted_timeout)) return false;
   const Duration quiet = now - file.grown_at();
   const auto is_written = has_writer(file.descriptor());
-  // If a link was turned away from the file, its writer's further lines may be another target's.
+  // If the path is a link that now points elsewhere, later lines may be another target's.
   const bool is_promoted = !is_last && is_written != false &&
                            turn_.environment.open_files.is_log_of_other(file.open_inode(), *this) &&
                            !file.has_moved();
@@ -400,8 +400,8 @@ bool Tail::is_finished(const LogFile& file) const {
   return turn_.is_compressed() && !turn_.is_behind && now - file.grown_at() >= rotated_timeout;
 }
 
-// Tells whether the file is now under the path of another target, which continues with it, while
-// this path has no file. A copy of the file may still appear here soon.
+// Tells whether another target now reads the file under its own path, while this target's path has
+// no file. A copy of the file may still appear here soon.
 bool Tail::is_given_away(const LogFile& file) const {
   if (!turn_.is_missing || is_held_back_ || !(file.inode() == wanted_)) return false;
   const SteadyTime now = turn_.now();

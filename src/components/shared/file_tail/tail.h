@@ -9,8 +9,8 @@
 
 namespace alloy::file_tail {
 
-// If a removed target has a larger rest, none of it is read: the target may have been added by
-// mistake. The kubelet's files are smaller.
+// If a removed target has more unread bytes than this, none are read, since it may have been added
+// by mistake. The kubelet's files are smaller.
 inline constexpr int64_t last_read_bytes_max = int64_t{64} << 20;
 
 // Other threads only use the TargetState part of a Tail.
@@ -23,7 +23,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   // separate, so that no target begins a file that another one has to finish.
   void load();
   void open();
-  // A target that has waited for memory skips no more than its file had when it began to wait.
+  // A target that had to wait for memory skips at most the bytes that its file had before the wait.
   void set_first_seen(const FileInfo& file) { path_.set_first_seen(file); }
   // Tells whether load() has found marks or a position.
   bool had_marks() const { return had_marks_; }
@@ -75,7 +75,7 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   Duration next_pause();
 
   std::atomic<bool> is_open_ = false;     // Set when open() has succeeded.
-  std::atomic<bool> wants_open_ = false;  // It tells work() to call open().
+  std::atomic<bool> wants_open_ = false;  // Tells work() to call open().
 
   // Only load(), open() and the thread that runs work() use the following members.
   Turn turn_;

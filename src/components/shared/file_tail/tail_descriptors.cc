@@ -19,7 +19,7 @@ void Tail::open() {
   watch_unopened(is_started ? Opening::was_tried : Opening::waits);
   if (next >= limits.opened && close_unread()) return;
   show_problem();
-  // Setting either flag hands the target over to work(), which retries if necessary.
+  // Setting is_open_ or wants_open_ hands the target to work(), which retries if necessary.
   (is_started ? is_open_ : wants_open_) = true;
 }
 
@@ -54,8 +54,8 @@ void Tail::watch_unopened(Opening opening) {
                        {{"path", turn_.key.path}, {"bytes", waited->size}});
 }
 
-// Closes a file that has just been begun with a descriptor of the reserve. It now has a mark, by
-// which it is found or missed if it is rotated before its turn.
+// Closes a newly opened file that took one of the reserved descriptors. Its mark lets us find the
+// file, or report it missing, if it is rotated before its turn.
 bool Tail::close_unread() {
   if (files_.size() != 1 || files_.last().descriptor() < descriptor_limits().opened) return false;
   files_.last().learn_beginning();
@@ -95,7 +95,7 @@ bool Tail::give_way() {
       file_time_now() - info->changed_ns < file_time_grain_ns)
     return false;
   closed_ = *info;
-  // A watch needs no descriptor. It gets new lines read at once, before the file may be deleted.
+  // A watch needs no descriptor, and lets new lines be read before the file may be deleted.
   if (FileEvents* events = file.is_watched() ? turn_.environment.read.events : nullptr) {
     auto watch = events->watch(file.descriptor(), files_.waker());
     if (watch) closed_watch_.emplace(*std::move(watch));

@@ -29,16 +29,16 @@ struct TailSettings {
   bool tail_from_end = false;
   bool has_legacy_positions = false;
   // This hint is shown if a path that looks like a pattern has no file. Empty text disables it.
-  std::string_view pattern_hint = {};  // It must refer to a string literal.
+  std::string_view pattern_hint = {};  // The hint must be a string literal.
   OnPositionError on_position_error = OnPositionError::restart_from_beginning;
   // Files that match these patterns are never read as rotated files of the log.
   std::vector<Glob> excluded = {};
-  // Tells whether an archive is, or will be, read as a target of its own, with gzip. Such a target
-  // leaves out what others have read before it was compressed. It may be empty.
+  // Tells whether an archive is, or will be, a gzip target of its own. Such a target skips the text
+  // that others read before it was compressed. The function may be empty.
   std::function<bool(const std::string& path)> is_compressed_target = {};
-  // These are the patterns of `excluded` that targets bring, by the labels of these targets.
+  // The exclusion patterns that come from targets, keyed by the labels of those targets.
   std::multimap<std::string, Glob> excluded_by_labels = {};
-  // A log that was too old at the first start begins with its new lines, whenever it gets them.
+  // If true, only new lines are read from a log that was too old at the first start.
   bool skips_first_quiet = false;
 
   // Tells whether the targets with the labels of the key exclude its path.

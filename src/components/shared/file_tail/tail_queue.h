@@ -56,7 +56,7 @@ class TailQueue {
   MountWatch& mounts_;
   const std::function<void(const std::shared_ptr<Tail>&)> on_over_;
 
-  Mutex mutex_;  // It also guards the workers, except their buffers.
+  Mutex mutex_;  // Also guards the workers, except their buffers.
   std::vector<std::unique_ptr<Worker>> workers_ GUARDED_BY(mutex_);
   std::deque<std::shared_ptr<Tail>> queue_ GUARDED_BY(mutex_);
   std::unordered_map<const Tail*, Place> places_ GUARDED_BY(mutex_);

@@ -33,7 +33,7 @@ class TargetState {
   int64_t size_at_retirement(Inode inode) const;
   // Retires the target after linger_time unless it is revived, since its missing file may return.
   void linger();
-  // Puts off the end of a lingering target that is about to be due.
+  // Extends the wait for a missing file if the target is about to be retired.
   void linger_on();
   // Returns whether the target continues as if it had never been removed; otherwise it is ending. A
   // target whose file disappeared and returned is a new target, which is read from the start.
@@ -50,12 +50,12 @@ class TargetState {
   Compression compression() const;
   bool is_retired() const { return is_retired_; }
   bool is_given_up() const { return is_given_up_; }
-  // Tells whether its file was moved away and back. Grafana Alloy reads such a file again.
+  // Tells whether the target's file was moved away and back. Grafana Alloy rereads such a file.
   bool begins_anew() const { return begins_anew_; }
   bool is_lingering() const { return lingers_until() != SteadyTime::max(); }
   SteadyTime lingers_until() const { return lingers_until_; }
   bool is_running() const { return is_running_; }
-  // Tells whether the target waits for notifications about its open file, which is local then.
+  // Tells whether the target waits for change notifications, which implies a local file.
   bool is_notified() const { return is_notified_; }
   // Tells whether files that have left the path are still read.
   bool has_earlier_files() const { return has_earlier_files_; }
@@ -99,7 +99,7 @@ class TargetState {
   // The mark of the last file.
   std::optional<ReadMark> current() const;
   void set_current(ReadMark mark);
-  // Ends the publishing of the position, and removes it unless it is to stay.
+  // forget() stops writing the position to positions.yml, and can also remove it there.
   enum class Position : unsigned char { stays, goes };
   void forget(Position position);
   void set_notified(bool is_notified) { is_notified_ = is_notified; }

@@ -230,7 +230,7 @@ void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& han
       ++entry;
       continue;
     }
-    // A writer may remove and create a file again. Anything in between would be lost.
+    // A writer may delete and recreate a file, so ending its target now could lose lines.
     const auto there = inspect(path);
     if (there && !is_wanted &&
         (ending_pods_.contains(entry->first) ||
@@ -353,7 +353,7 @@ void TailedTargets::begin_rotated_away(std::span<const PositionKey> keys,
       options_.logger.error("a file is gone with lines that the last run had not delivered",
                             {{"path", key.path}, {"bytes", lost}});
     }
-    // Without a pattern, finish_removed() decides once discovery has had its time.
+    // If no pattern matches the log, finish_removed() decides after waiting for discovery.
     if (is_gone && (pattern || search.may_find(key.path, patterns))) gone.push_back(key);
     if (is_gone) continue;
     vanished.push_back(std::make_shared<Tail>(

@@ -37,30 +37,30 @@ struct FileSearch {
   // A component that searches by itself sets this to tell whether a missing file would be a target.
   // Such targets have no labels.
   std::function<bool(const std::string& path)> would_find = {};
-  // All local.file_match had these patterns when the targets came, and may have others by now.
+  // The patterns of all local.file_match components when the targets arrived; they may be outdated.
   std::vector<TargetList> found_by = {};
-  std::vector<TargetList> found_by_before = {};  // The same for the targets before these.
+  std::vector<TargetList> found_by_before = {};  // The patterns for the previous targets.
   std::shared_ptr<PatternIndex> index = std::make_shared<PatternIndex>();
 
   bool searches_itself() const { return has_patterns || would_find; }
-  // Returns the patterns that the targets are known to come from. Only for them may the component
-  // take over a log that is no target, since that would send it to this component's tenant.
+  // Returns the patterns that the targets are known to come from. A log that is no target may only
+  // be taken over if it matches them, since its lines then go to this component's tenant.
   std::vector<TargetList> feeders() const;
-  // Tells whether the own search or a feeder would find the missing file.
+  // Tells whether the component's own search or a pattern of feeders() would find the missing file.
   bool is_fed_with(const PositionKey& key) const;
   // Tells whether a target names the path.
   bool asks_for(const std::string& path) const;
   // Tells whether the component's own search or one of `patterns` would find a missing file.
   bool may_find(const std::string& path, const TargetList& patterns) const;
-  // Tells whether a pattern that found the file before these targets is gone or has been changed.
+  // Tells whether a pattern that found the file for the previous targets is gone or changed.
   bool has_lost_pattern_for(const PositionKey& key) const;
   std::multimap<std::string, Glob> exclusions_by_labels() const;
   // Returns the pattern that would find a missing file, here or in one of the searches.
   std::optional<Target> find_pattern(const PositionKey& key,
                                      std::span<const TargetList> searches) const;
-  // Returns the own patterns, or those of the searches whose labels a target has.
+  // Returns the component's own patterns, or the patterns in `searches` whose labels a target has.
   std::vector<Target> serving_patterns(std::span<const TargetList> searches) const;
-  // Returns the keys under which those would read a former target's log, or only its former key.
+  // Returns the keys under which `patterns` would read a former target's log, or only its old key.
   std::vector<PositionKey> keys_under(
       std::span<const Target> patterns, const PositionKey& former,
       const std::function<bool(const std::string& labels)>& were_there) const;
@@ -88,7 +88,7 @@ struct TargetsOptions {
   std::shared_ptr<ReadMarks> marks;
   std::shared_ptr<PositionsFile> positions;
   MountWatch::System mounts = MountWatch::real_system();
-  FileTable* table = nullptr;  // It is null where the component runs without a program.
+  FileTable* table = nullptr;  // Null if the component runs standalone.
   CrashWatch crashes = {};
   QuietFiles* quiet = table != nullptr ? &table->quiet_files() : nullptr;
 };
@@ -218,8 +218,8 @@ class TailedTargets {
   const TailEnvironment environment_;
   // The search of the current or last reconcile(). After that call, it may only be compared.
   const FileSearch* previous_ = nullptr;
-  // Only reconcile() uses the patterns of every local.file_match. They may be another source's, so
-  // they only count for logs that this component has read.
+  // The patterns of every local.file_match, used only by reconcile(). They may feed another source,
+  // so they only apply to logs that this component has read.
   std::vector<TargetList> searches_;
   bool is_complete_ = true;    // The result of reconcile().
   bool awaits_mount_ = false;  // Some targets are on a mount that doesn't answer.
@@ -230,11 +230,11 @@ class TailedTargets {
   SearchedFolders searched_;
   // Maps the targets that wait for their former readers to the start of the wait.
   std::map<PositionKey, SteadyTime> awaited_;
-  std::set<uint64_t> unknown_;  // The path keys of the last claims, which quiet files repeat.
-  // Only find_left() uses these logs of former components, and the table's count when it got them.
+  std::set<uint64_t> unknown_;  // The paths last claimed, to recognise repeated claims.
+  // Caches for find_left(): the logs of removed components, and the table's count of departures.
   std::vector<PositionKey> left_;
   std::optional<uint64_t> seen_departures_;
-  // No pattern has the labels of these rotated logs of the last run. Only reconcile() uses them.
+  // Rotated logs of the last run whose labels match no pattern. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
   // The last run followed these logs, which have no target yet.
   struct FileAtStart {
@@ -242,13 +242,13 @@ class TailedTargets {
     std::optional<FileInfo> with_rest;
   };
   std::map<PositionKey, FileAtStart> removed_;
-  // These logs of the last run were let go while discovery had brought nothing.
+  // Logs of the last run that were given up while discovery had not yet found any target.
   std::vector<PositionKey> undiscovered_;
   // These logs of containers are no targets any more, and are followed until the given times.
   std::map<PositionKey, SteadyTime> ending_pods_;
   bool has_counted_unmatched_ = false;
-  std::set<std::string> former_labels_;      // These are all labels of the last run.
-  std::optional<int64_t> counted_since_ns_;  // The last run, as count_passed_logs() has seen it.
+  std::set<std::string> former_labels_;      // All label sets of the last run.
+  std::optional<int64_t> counted_since_ns_;  // The start of the last counted downtime.
   const int64_t begun_ns_ = file_time_now();
   // Folders with vanished files changed at these times. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;

@@ -73,7 +73,7 @@ void TailedTargets::note_unmatched(std::span<const PositionKey> former,
   for (const PositionKey& key : former) former_labels_.insert(key.labels);
 }
 
-// Keeps such logs out of `inherited` until the targets show their new labels, if they have any.
+// Keeps logs without a pattern out of `inherited` until the targets show any new labels for them.
 void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
   if (unmatched_.empty()) return;
   std::set<PositionKey> keys(inherited.begin(), inherited.end());
@@ -93,13 +93,13 @@ void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
   } else if (file_time_now() - begun_ns_ < first_targets_ns) {
     is_complete_ = false;
   } else if (!std::exchange(has_counted_unmatched_, true)) {
-    keys.insert(unmatched_.begin(), unmatched_.end());  // They count as vanished for now.
+    keys.insert(unmatched_.begin(), unmatched_.end());  // These logs count as vanished for now.
   }
   inherited.assign(keys.begin(), keys.end());
 }
 
-// Gives each new target the reader of its path, if that reader isn't wanted any more. One that
-// awaits its file counts too, or both would read that file.
+// Gives each new target the reader of its path, if that reader isn't wanted any more. Readers that
+// wait for their file are included, or two readers would read that file.
 void TailedTargets::relabel(const Labels& wanted) {
   for (const auto& [key, labels] : wanted) {
     if (find_target(key)) continue;

@@ -66,8 +66,7 @@ std::vector<PositionKey> FileSearch::keys_under(
       continue;
     PositionKey key{former.path, public_labels(pattern).describe()};
     if (key == former) return {key};
-    // Fewer labels, or ones that were there before, rather show relabelling on the way than an
-    // edit.
+    // Fewer labels, or a label set seen before, suggest relabelling rather than an edited pattern.
     if (has_patterns ||
         (public_labels(pattern).size() >= labels_of_position(former).value_or(LabelSet()).size() &&
          !were_there(key.labels)))
@@ -199,8 +198,8 @@ std::optional<TailedTargets::Labels> TailedTargets::find_wanted(const FileSearch
   return wanted;
 }
 
-// Returns the patterns from which present or former targets may come. Nothing says how targets are
-// changed on the way, so these are only good for counting.
+// Returns the patterns from which present or former targets may come. Targets may be relabelled on
+// their way here, so the patterns are only good for counting.
 TargetList TailedTargets::patterns_of(const FileSearch& search) const {
   if (search.has_patterns) return search.targets;
   if (search.would_find || searches_.empty()) return {};
@@ -226,8 +225,8 @@ std::vector<std::string> TailedTargets::find_passed_logs(const FileSearch& searc
   for (const Target& target : patterns)
     folders.insert(folder_of(std::string(target.get(path_label))));
   std::erase_if(folders, [&](const std::string& folder) { return hanging.concern(folder); });
-  // Relabelling may give the files of a local.file_match to other components, or drop them. So it
-  // did with a file that was there during the last run, unless that was left out for its age.
+  // Relabelling may send a local.file_match's files elsewhere or drop them. That is assumed for an
+  // unread file that existed during the last run, unless it was skipped for its age.
   const bool may_be_relabelled = !search.has_patterns && !patterns.empty();
   const auto has_age = [](const Target& pattern) { return !pattern.get(age_max_label).empty(); };
   const int64_t born_min = may_be_relabelled && std::ranges::none_of(patterns, has_age)
@@ -294,7 +293,7 @@ std::vector<Glob> TailedTargets::exclusions_of(const FileSearch& search) const {
   return patterns;
 }
 
-// An open file gets no notification when a folder above it is renamed, or a link there is turned.
+// An open file gets no notification when a parent folder is renamed or its symlink is changed.
 void TailedTargets::wake_in_replaced_folders() {
   std::vector<std::pair<std::string, std::shared_ptr<Tail>>> notified;
   const HangingMounts hanging = mounts_.hanging();

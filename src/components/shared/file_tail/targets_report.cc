@@ -32,7 +32,7 @@ std::set<std::string> TailedTargets::problems() const {
   return problems;
 }
 
-// Looks at a log that begins to wait. Its size becomes that of the text which nobody has to read.
+// Inspects a log that starts to wait. The stored size is the number of bytes that need no reading.
 std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(
     const PositionKey& key, const TailSettings& settings) const {
   WaitingLog log{.file = inspect(key.path).value_or(FileInfo()),
@@ -45,7 +45,7 @@ std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(
   return log;
 }
 
-// Returns how many of the waiting logs have gone with text that no reader will find.
+// Returns how many waiting logs have disappeared with unread text that is now lost.
 size_t TailedTargets::follow_waiting(const Labels& wanted, const HangingMounts& hanging) {
   size_t gone = 0;
   std::vector<std::string> missing;
@@ -69,8 +69,8 @@ size_t TailedTargets::follow_waiting(const Labels& wanted, const HangingMounts& 
   return gone + missing.size();
 }
 
-// A log that waits to begin at its end is marked like a quiet one, so its reader finds what has
-// been written meanwhile, even after a restart. One that goes unread is counted.
+// A waiting log that is to be read from its end gets a mark, so that its reader finds the lines
+// written meanwhile, even after a restart. A log that disappears unread is counted.
 void TailedTargets::note_waiting(const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh,
                                  const HangingMounts& hanging) {
   MutexLock lock(mutex_);

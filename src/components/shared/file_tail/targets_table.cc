@@ -111,8 +111,8 @@ void TailedTargets::note_followed(std::span<const PositionKey> former, const Lab
   }
 }
 
-// A target that was removed during a stop reads its rest like any other removed one, once discovery
-// and other components have had their time.
+// A target that was removed while the program was stopped is still read to its end, after a delay
+// for discovery and other components.
 void TailedTargets::finish_removed(const HangingMounts& hanging) {
   const int64_t age_ns = file_time_now() - begun_ns_;
   std::vector<PositionKey> gone;
@@ -120,7 +120,7 @@ void TailedTargets::finish_removed(const HangingMounts& hanging) {
     const auto& [key, found] = entry;
     const std::vector<ReadMark> marks = options_.marks->find(key);
     if (marks.empty() || !keys_of(key.path).empty()) return true;
-    // A large rest would count as lost, although a late target reads it.
+    // A large unread rest would count as lost, so wait longer for a late target that reads it.
     const bool waits_longer = found.with_rest &&
                               found.with_rest->size - marks.back().offset() > last_read_bytes_max &&
                               awaits_targets();
@@ -228,14 +228,14 @@ void TailedTargets::save_route() {
   if (keeps_route_ || (*owner == saved_route_ && rules == saved_rules_)) return;
   const Retired retired = retired_;
   lock.unlock();
-  // Otherwise, the next start would finish them for this route.
+  // Gives up the retired targets, or the next start would send their rest along the new route.
   for (const auto& [key, tail] : retired) leave_rest(*tail);
   lock.lock();
   if (save_file("route", *owner)) saved_route_ = *owner;
   if (save_file("rules", rules)) saved_rules_ = rules;
 }
 
-// Tells whether a stage of the last run is gone or changed. Earlier releases noted none.
+// Tells whether a stage of the last run is gone or changed; false if none were recorded.
 bool TailedTargets::has_lost_rule() const {
   const std::string former = read_file(options_.data_folder + "/rules").value_or("");
   return !former.empty() && !std::ranges::includes(options_.route.rules(), split(former, '\n'),
@@ -257,7 +257,7 @@ bool TailedTargets::is_removed(const PositionKey& key) const {
          (!previous_->searches_itself() && inspect(key.path));
 }
 
-// A log that this run has seen go for good stays gone, or each new part would bring it back.
+// A log that has finally ended in this run stays gone, or each new rotated file would revive it.
 bool TailedTargets::may_be_recreated(const PositionKey& key) const {
   if (tails_.contains(key) || retired_.contains(key)) return false;
   const std::vector<ReadMark> marks = options_.marks->find(key);
@@ -363,8 +363,8 @@ void TailedTargets::retire_at_once(const std::string& path) {
   }
 }
 
-// Returns the logs of former components that this one would find if they had a file. Its targets
-// may come late, so each search of its first minute asks again.
+// Returns the logs of removed components that this component would find if their files existed.
+// Targets may come late, so each search in the component's first minute checks again.
 std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section,
                                                const HangingMounts& hanging) {
   const bool is_young = file_time_now() - begun_ns_ < 60 * second_ns;
@@ -417,7 +417,7 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
   }
   for (const auto& [log, files] : rotated) {
     if (wanted.contains(log)) continue;
-    // begin_vanished() would otherwise go on from marks that have been handed on since.
+    // Without a claim, begin_vanished() would resume from marks that were already handed over.
     const bool has_vanished = !options_.marks->find(log).empty() && !inspect(log.path);
     if (has_vanished || previous_->is_fed_with(log)) claim(log);
   }

@@ -30,7 +30,7 @@ Identity content_of(const KnownFile& file) {
           .print = Print::of_file(*file.bytes, size_of_text(*file.bytes, file.size))};
 }
 
-// A file that was unpacked lacks the text that had been read before, so only its rest is compared.
+// An unpacked file lacks the text that was read earlier, so only the remaining text is compared.
 bool ends_within(const FoundFile& found, const KnownFile& file) {
   const int64_t read = file.identity.print.end();
   const int64_t size = found.text_size();

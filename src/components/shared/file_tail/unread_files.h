@@ -22,8 +22,8 @@ std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder);
 
 // Tells whether no target has read, is reading or will read the file.
 bool is_unread(const ReadHistory& history, const FoundFile& found, Folder& folder);
-// Tells whether the log has been written again with as much text as a rotated file has. A job that
-// prints no times does so.
+// Tells whether the log was rewritten with as much text as a rotated file has, as happens with a
+// job that prints no timestamps.
 bool is_written_again(const FoundFile& rotated, const FoundFile& later);
 // Returns how many leading bytes of a file or archive are already known from the log's other files.
 int64_t known_part(const ReadHistory& history, const FoundFile& found);

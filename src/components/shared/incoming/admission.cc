@@ -18,13 +18,13 @@ MemoryBudget* limited_memory(const Services& services) {
   return memory != nullptr && memory->limit() != 0 ? memory : nullptr;
 }
 
-// Returns how long this thread still rests.
+// Returns how much longer this thread must pause before it begins another request.
 Duration rest_of_thread() {
   constexpr Duration work_between_rests = 250ms;
   constexpr Duration rest = 5ms;
   thread_local Duration cpu_at_last_rest = cpu_time_of_thread();
   thread_local SteadyTime end_of_rest;
-  // Reading the CPU time takes a system call, and that time can't pass faster than the clock's.
+  // Reading the CPU time takes a system call, so it is put off until a pause can be due.
   thread_local SteadyTime next_reading;
   const SteadyTime now = real_clock().steady();
   if (now < next_reading) return end_of_rest - now;
@@ -54,8 +54,8 @@ std::string_view Admission::Ticket::try_to_reserve(uint64_t request_bytes, uint6
     // A request that has begun may continue at any memory level, because finishing it frees memory.
     if (memory_bytes_ == 0 && memory->is_at_least(MemoryLevel::high)) return "memory";
     if (memory_bytes > memory->limit()) return "too_large";
-    // No retry would find more room than this, so the request gets all of it. Its claim then tells
-    // whether it really needs more.
+    // A retry would find no more free memory, so the request gets all of it. Its MemoryClaim then
+    // shows whether it really needs more.
     if (const uint64_t room = memory->room();
         memory_bytes > room && MemoryClaim::has_idle_program_to_itself())
       memory_bytes = std::max(room, memory_bytes_);
@@ -103,7 +103,7 @@ void Admission::Ticket::release() {
 Task<Result<>> Admission::wait_for_rested_thread() const {
   bool has_waited = false;
   for (Duration rest = rest_of_thread(); rest > 0s; rest = rest_of_thread()) {
-    // Any request may meet one rest, but only a crowd leads to a second one.
+    // At shutdown, only a request that needs a second pause fails, as that means overload.
     if (std::exchange(has_waited, true) && program_stop_.stop_requested())
       co_return fail(std::string(program_ends), ErrorKind::stopped);
     co_await sleep_for(rest, StopToken());

@@ -68,20 +68,20 @@ class Admission {
     Admission& admission_;
     MemoryAllowance::Share share_;
     uint64_t memory_bytes_ = 0;
-    std::string_view refusal_;  // This literal is the reason for the last refusal.
+    std::string_view refusal_;  // The reason for the last refusal; a string literal.
   };
 
-  // Call this between reading a request and working on it. A thread that has computed for long
-  // begins no request for a moment, so that a crowd of costly ones can't keep it from health checks
-  // and scrapes. It fails for the rest of such a crowd when the program ends.
+  // Call this between reading and processing a request. A thread that has computed for long pauses
+  // briefly, so that many costly requests can't delay health checks and scrapes. At shutdown, a
+  // request that would have to pause twice fails.
   Task<Result<>> wait_for_rested_thread() const;
   // Returns null if there is no limit.
   MemoryBudget* memory() const { return memory_; }
   // Tells whether reading from streams must pause. wait_for_memory() waits until it can resume.
   bool holds_streams_back() { return is_at_least(MemoryLevel::full); }
   Task<> wait_for_memory(StopToken stop);
-  // Senders of datagrams can't wait, so dropping those is the last resort. Returns true if they are
-  // to be dropped now.
+  // Tells whether datagrams must be dropped now for lack of memory. That is the last resort, since
+  // their senders can't wait.
   bool drops_datagrams();
   // Counts a request that is refused for lack of memory, and makes the component unhealthy.
   void note_refusal(std::string_view reason);
@@ -103,9 +103,9 @@ class Admission {
   const StopToken program_stop_;
   MemoryAllowance in_progress_{in_progress_bytes_max};
   Mutex mutex_;
-  // It is set while the component is unhealthy.
+  // The time of the last refusal, while the component is unhealthy.
   std::optional<SteadyTime> refused_at_ GUARDED_BY(mutex_);
-  // It is the last member, because its callback calls recover().
+  // This member comes last, because its callback calls recover().
   std::shared_ptr<void> recovering_;
 };
 

@@ -15,7 +15,7 @@
 
 namespace alloy::incoming {
 
-// Marks held batches among the refused requests.
+// The item name that identifies held batches in the store of refused requests.
 inline constexpr std::string_view held_items_name = "batches of held lines";
 
 // All methods block on disk I/O. remove() only waits for one deletion, so any thread may call it.

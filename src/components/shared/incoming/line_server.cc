@@ -25,7 +25,7 @@ constexpr Duration answer_timeout = 30s;
 constexpr Duration datagram_timeout = 5s;
 constexpr Duration pause_after_error = 100ms;
 constexpr Duration last_timeout = 1s;
-// A connection that is to change hands has this long to finish its record.
+// A connection that moves to the next server has this long to finish its record.
 constexpr Duration record_end_timeout = 500ms;
 
 Ends::End end_of(std::string_view address) {
@@ -159,7 +159,7 @@ class StreamFeeder final : public SinkFeeder {
 
   Task<> serve(std::shared_ptr<net::Transport> transport, StopToken stop) {
     try {
-      // Thousands of connections may wait, so they get nothing of their own before.
+      // Thousands of connections may wait for memory, so their state is only allocated afterwards.
       if (admission_.holds_streams_back()) co_await admission_.wait_for_memory(stop);
       Connection connection{.transport = transport,
                             .ticket = Admission::Ticket(admission_),
@@ -197,8 +197,8 @@ class StreamFeeder final : public SinkFeeder {
     co_return false;
   }
 
-  // Reads the waiting bytes, since they were sent to this server, and then the rest of their last
-  // record, since the next server couldn't use half of it. Returns false if that doesn't come.
+  // Reads the bytes that have arrived for this server, and then the rest of the last record, since
+  // the next server couldn't use half a record. Returns false if the rest doesn't arrive.
   Task<bool> reach_end_of_record(Connection* connection, StopToken stop) {
     net::Transport& transport = *connection->transport;
     boost::system::error_code ignored;
@@ -206,7 +206,7 @@ class StreamFeeder final : public SinkFeeder {
     while (arrived > 0 && connection->is_open()) {
       const size_t size =
           co_await take_piece(connection, {}, std::min(arrived, stream_piece_bytes), stop);
-      arrived = size > 0 ? arrived - size : 0;  // TLS gives less than has arrived.
+      arrived = size > 0 ? arrived - size : 0;  // TLS overhead shrinks the data.
     }
     const SteadyTime deadline = real_clock().steady() + record_end_timeout;
     while (connection->is_open() && !connection->sink->is_between_records()) {
@@ -218,7 +218,8 @@ class StreamFeeder final : public SinkFeeder {
     co_return connection->is_open() && transport.stream()->is_open();
   }
 
-  // Reads and passes on what is there. `read` is the outcome of the wait for it. Returns its size.
+  // Forwards the available bytes and returns their number. `read` is the result of waiting for
+  // them.
   Task<size_t> take_piece(Connection* connection, Result<> read, size_t bytes_max, StopToken stop) {
     net::Transport& transport = *connection->transport;
     Ends& ends = connection->ends;
@@ -244,8 +245,8 @@ class StreamFeeder final : public SinkFeeder {
     co_return got.size;
   }
 
-  // Gives the sink what has arrived. The buffer only lives for the call, so a connection that waits
-  // has none. Returns the state of the last read, and the size of all.
+  // Reads the available bytes into the sink. The buffer only lives for the call, so an idle
+  // connection has none. Returns the status of the last read and the total size.
   static net::Transferred add_piece(Connection& connection, size_t bytes_max) {
     net::Transport& transport = *connection.transport;
     const auto piece = std::make_unique_for_overwrite<char[]>(bytes_max);
@@ -300,7 +301,7 @@ class DatagramFeeder final : public SinkFeeder {
     Admission::Ticket ticket(admission_);
     OptionsPointer used = options();
     auto sink = used->make_sink(ticket);
-    // No datagram is longer, whatever the settings allow.
+    // The hard limit for a datagram's size, whatever the settings allow.
     constexpr size_t datagram_bytes_max = 16 << 20;
     const size_t size = std::min(used->datagram_bytes_max, datagram_bytes_max);
     const auto buffer = std::make_unique_for_overwrite<char[]>(size);

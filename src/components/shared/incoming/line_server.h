@@ -65,7 +65,7 @@ struct LineServerOptions {
   std::string listen_address;
   // The sink may reserve memory for what it unpacks, until its records are passed on.
   std::function<std::unique_ptr<LineSink>(net::RequestMemory& memory)> make_sink;
-  // If set, it resolves the name of each peer.
+  // If set, the host name of each peer is looked up.
   std::shared_ptr<const net::HostNames> names = nullptr;
   bool names_local_end = false;  // If true, the name of the local address is resolved too.
 
@@ -79,7 +79,7 @@ struct LineServerOptions {
   size_t datagram_bytes_max = 64 << 10;  // Longer datagrams are truncated.
   size_t datagrams_at_once = 64;
   int socket_buffer_bytes = 1 << 20;
-  // This is what a datagram counts as if the socket has no room for it.
+  // Says how a datagram is counted if the socket's buffer has no room for it.
   FlowMeaning overflow = flow::lost(flow::logs, "overflow");
 };
 

@@ -24,8 +24,8 @@ class RetriedRequests {
   std::shared_ptr<void> take(uint64_t key);
   // `bytes` is the size of the copies that components may keep for as long as `state` lives.
   void keep(uint64_t key, std::shared_ptr<void> state, size_t bytes);
-  // A source calls this while memory is short. That also causes refusals, so recent requests stay:
-  // their clients may still come back.
+  // Forgets old requests; a source calls this while memory is short. Recent requests stay, since
+  // the shortage also causes refusals, whose clients may still retry.
   void forget_abandoned();
 
  private:
@@ -35,7 +35,7 @@ class RetriedRequests {
     size_t bytes = 0;
     SteadyTime kept_at;
   };
-  using Requests = std::map<uint64_t, Request>;  // The oldest has the lowest number.
+  using Requests = std::map<uint64_t, Request>;  // Older requests have lower keys.
 
   // The caller destroys `forgotten` without the lock, because the end of a delivery calls back.
   void forget(Requests::iterator request, Requests& forgotten) REQUIRES(mutex_);

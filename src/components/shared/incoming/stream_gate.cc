@@ -6,7 +6,7 @@ namespace {
 // Short lines take up to 32 times their size when they are parsed.
 constexpr uint64_t in_hand_fraction = 128;
 constexpr uint64_t unfinished_fraction = 8;
-// A connection with more than this of a record goes on, because the record's end frees memory.
+// A connection with more bytes of an unfinished record keeps reading, as its end frees memory.
 constexpr size_t begun_bytes_min = 8 << 10;
 // A longer record has a reservation of its own.
 constexpr size_t begun_bytes_max = 128 << 10;
@@ -17,7 +17,7 @@ constexpr Duration look_interval = 100ms;
 void StreamGate::Holding::set(Bytes bytes) {
   if (bytes.unfinished < begun_bytes_min || bytes.unfinished > begun_bytes_max)
     bytes.unfinished = 0;
-  // The differences wrap around when they are negative, and the sums are right again.
+  // A negative difference wraps around, so the unsigned sums still come out right.
   gate_.in_hand_bytes_ += bytes.in_hand - bytes_.in_hand;
   gate_.unfinished_bytes_ += bytes.unfinished - bytes_.unfinished;
   bytes_ = bytes;

@@ -15,7 +15,7 @@ class StreamGate {
  public:
   explicit StreamGate(Admission& admission) : admission_(admission) {}
 
-  // Each connection tells the gate through one of these how much it holds in memory.
+  // Reports to the gate how many bytes one connection holds in memory.
   class Holding {
    public:
     explicit Holding(StreamGate& gate) : gate_(gate) {}
@@ -24,11 +24,11 @@ class StreamGate {
     Holding& operator=(const Holding&) = delete;
 
     struct Bytes {
-      size_t in_hand = 0;     // They are being passed on.
-      size_t unfinished = 0;  // They wait for the rest of their record.
+      size_t in_hand = 0;     // Bytes that are being passed on.
+      size_t unfinished = 0;  // Bytes that wait for the rest of their record.
     };
     void set(Bytes bytes);
-    // After a stop, it only waits for other connections, which end soon.
+    // After a stop request, the call only waits for other connections, which end soon.
     Task<> wait_for_room(StopToken stop) const;
     // Tells whether other connections may have to wait until this one's record has ended.
     bool is_in_the_way() const { return bytes_.unfinished > 0 && gate_.has_many_unfinished(); }

@@ -8,7 +8,7 @@
 
 namespace alloy {
 
-// Some senders end their messages with a null byte. One in the middle of a text doesn't count.
+// Some senders end their messages with a null byte. A null byte inside a message is no end.
 inline bool is_syslog_end(std::string_view text, size_t at, char delimiter) {
   return text[at] == delimiter ||
          (text[at] == '\0' && (at + 1 == text.size() || text[at + 1] == '<'));

@@ -53,7 +53,7 @@ class Walker {
   size_t at_ = 0;
 };
 
-// The elements of the array "records" of the object.
+// Returns the raw elements of the message's array "records".
 std::vector<std::string_view> raw_records(std::string_view message) {
   std::vector<std::string_view> records;
   Walker walker(message);

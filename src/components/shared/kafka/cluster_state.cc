@@ -97,7 +97,7 @@ class Reader {
 };
 
 Result<> Reader::set_token() {
-  // The client is gone long before a token expires, so the true time doesn't matter.
+  // The client is destroyed long before a token expires, so any expiry time will do.
   const int64_t expiry = to_unix_milliseconds(real_clock().wall() + 15min);
   char why[512] = {};
   const auto code = library().oauthbearer_set_token(client_.get(), options_.token.c_str(), expiry,

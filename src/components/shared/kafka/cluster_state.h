@@ -63,7 +63,7 @@ struct ReadOptions {
   bool reads_broker_settings = false;
   bool reads_topic_settings = false;
   std::string token = {};  // The token for the SASL mechanism OAUTHBEARER.
-  StopToken stop = {};     // It interrupts the wait for the first broker, but not later requests.
+  StopToken stop = {};     // Interrupts the wait for the first broker, but not later requests.
 };
 
 // Succeeds if one of the brokers accepts a connection. Call it before read_cluster(), which would

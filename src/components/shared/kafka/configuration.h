@@ -30,8 +30,8 @@ class Configuration {
   std::unique_ptr<FileInMemory> certificates_;
 };
 
-// For callbacks that verify certificates: tells whether a chain is still acceptable with this
-// result of OpenSSL, and then clears it.
+// For certificate callbacks: tells whether a chain is acceptable despite OpenSSL's verification
+// result `problem`, and clears the result if so.
 bool accept_chain_result(int* problem);
 
 // Adds the real cause to a message of the library where this version of it is known to be at fault.

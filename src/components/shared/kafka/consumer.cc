@@ -266,7 +266,7 @@ Result<Offsets> LibraryConsumer::find_unread(const Partitions& partitions) {
   const List asked = make_list(unread);
   const std::span answers(asked->elems, unread.size());
   for (auto& entry : answers) entry.offset = RD_KAFKA_OFFSET_END;
-  // An entry without an answer keeps that value, and the fetcher looks its end up later.
+  // An entry without an answer keeps RD_KAFKA_OFFSET_END, which librdkafka resolves later.
   constexpr int warning_level = 4;
   if (const auto found =
           check(library_.offsets_for_times(client_, asked.get(), offsets_timeout_ms));

@@ -47,9 +47,9 @@ struct Message {
   int64_t offset = 0;
   std::string_view key;
   std::string_view value;
-  int64_t timestamp_ms = -1;                // It is -1 if the message has no timestamp.
+  int64_t timestamp_ms = -1;                // -1 if the message has no timestamp.
   int32_t broker = -1;                      // The id of the broker that sent the message.
-  const MessageDetails* details = nullptr;  // It is null if no details are available.
+  const MessageDetails* details = nullptr;  // Null if no details are available.
 };
 // The group has given us partitions: accept() them.
 struct Assigned {

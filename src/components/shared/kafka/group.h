@@ -38,9 +38,8 @@ class Gatherer {
   // Delivers the current batch and waits until it is durable. A new batch must begin before the
   // first suspension. An error means that a stop was requested.
   virtual Task<Result<>> deliver(StopToken stop) = 0;
-  // While a delivery lasts, or after it has failed, this returns the offset before which its
-  // messages of the partition are finished, if that is known. `end` is the offset after the last of
-  // them.
+  // During a delivery or after a failed one, returns the offset before which the batch's messages
+  // of the partition are finished, if known. `end` is the offset after the last of these messages.
   virtual std::optional<int64_t> finished_until(const Partition&, int64_t /*end*/) const {
     return std::nullopt;
   }

@@ -24,7 +24,7 @@ class Session {
     Partition partition;
     uint64_t assignment = 0;
     int64_t next_offset = 0;
-    std::optional<int64_t> noted_offset = {};  // This part of the batch is committable already.
+    std::optional<int64_t> noted_offset = {};  // Messages before this offset can be committed.
   };
 
   Task<> poll(StopToken stop);
@@ -59,17 +59,17 @@ class Session {
   // Maps each owned partition to the number of the assignment that added it.
   std::map<Partition, uint64_t> owned_;
   uint64_t assignments_ = 0;
-  // Commits wait for this assignment, but not beyond that time.
+  // Commits wait for the assignment with this number, but not beyond rejoins_until_.
   uint64_t rejoined_with_ = 0;
   SteadyTime rejoins_until_;
-  std::set<Partition> unread_;  // These begin at their end, and have had no message yet.
-  // Describes the current batch.
+  std::set<Partition> unread_;  // Partitions that begin at their end and have had no message yet.
+  // The positions and the size of the batch that is being filled.
   std::vector<Reached> reached_;
   size_t bytes_ = 0;
-  std::vector<Reached> delivering_;  // Describes the batch before it.
-  Event ready_;                      // It is notified when a batch is ready for delivery.
-  Event room_;                       // It is notified when a new, empty batch begins.
-  Event delivered_;                  // It is notified when the delivery of a batch ends.
+  std::vector<Reached> delivering_;  // The positions of the batch being delivered.
+  Event ready_;                      // Notified when a batch is ready for delivery.
+  Event room_;                       // Notified when a new, empty batch begins.
+  Event delivered_;                  // Notified when the delivery of a batch ends.
   bool is_delivering_ = false;
   bool is_paused_ = false;
   bool has_failed_ = false;    // True if a failure was reported as the component's health.

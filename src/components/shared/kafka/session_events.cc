@@ -52,7 +52,8 @@ Task<> Session::take_over(Partitions partitions, StopToken stop) {
   if (settings_->skips_history && !partitions.empty())
     from_end = co_await find_unread(partitions, std::move(stop));
   ++assignments_;
-  // A full queue may keep the first message waiting, and the next reader would begin behind it.
+  // Commit where reading begins, or the next consumer could skip a message that a full queue
+  // delays.
   for (const auto& [partition, end] : from_end) {
     unread_.insert(partition);
     if (end >= 0) committable_[partition] = end;
@@ -76,7 +77,7 @@ Task<> Session::take_back(Partitions partitions) {
     gatherer_->forget(partition);
     std::erase_if(reached_, [&](const Reached& each) { return each.partition == partition; });
   }
-  if (reached_.empty()) bytes_ = 0;  // No delivery would reset the count.
+  if (reached_.empty()) bytes_ = 0;  // No delivery would reset the size of an empty batch.
   const SteadyTime deadline = real_clock().steady() + handover_timeout;
   while (is_delivering_ && real_clock().steady() < deadline)
     co_await delivered_.wait({}, deadline - real_clock().steady());
@@ -139,7 +140,7 @@ Task<> Session::renew_token(StopToken stop) {
   Clock& clock = options_.clock;
   const Duration lifetime =
       token->expires == SteadyTime::max() ? Duration(1h) : token->expires - clock.steady();
-  // The library compares with the machine's own clock.
+  // librdkafka compares the expiry with the system clock, not with options_.clock.
   const auto expires = to_unix_milliseconds(real_clock().wall() + lifetime);
   const auto set = consumer_->set_token(std::string(text), expires);
   if (!set) consumer_->refuse_token(set.error().message());

@@ -13,7 +13,7 @@ using kubernetes::Texts;
 
 namespace {
 
-// The builder moves all labels that sort behind a new one, so they come in about that order.
+// Labels are added in roughly sorted order, since inserting one moves all that sort after it.
 void put_texts(TargetBuilder& builder, const Texts& texts, std::string_view role,
                std::string_view kind) {
   const std::string of_value = fmt::format("__meta_kubernetes_{}_{}_", role, kind);

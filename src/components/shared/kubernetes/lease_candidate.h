@@ -42,7 +42,7 @@ class LeaseCandidate {
 
   // The Lease as the API server has it.
   struct Record {
-    std::string version;   // It is empty if the Lease doesn't exist.
+    std::string version;   // Empty if the Lease doesn't exist.
     std::string metadata;  // The metadata as JSON, which an update must send back.
     std::string holder;
     std::string acquire_time;

@@ -1,5 +1,5 @@
-// Limits what one object of a cluster becomes. Whoever may write an object can make its parts
-// multiply, and it would be there again at each start.
+// Limits the memory for processing one Kubernetes object. Its author can make it expand hugely, and
+// it would exhaust the memory again after each restart.
 #pragma once
 
 #include "base/memory/memory_ceiling.h"

@@ -20,7 +20,7 @@ namespace alloy::kubernetes {
 struct WholeObject final : ClusterObject {
   std::string json;
   std::string version;
-  WallTime changed;  // The latest time in its metadata, in whole seconds.
+  WallTime changed;  // The latest time in the object's metadata, in whole seconds.
   bool operator==(const WholeObject&) const = default;
 };
 WholeObject decode_whole_object(JsonNode object);
@@ -98,7 +98,7 @@ class ObjectFeed {
 
   const Options options_;
   const std::string prefix_;
-  const ObjectType type_;  // It refers to strings in `options_` and `prefix_`.
+  const ObjectType type_;  // Refers to strings in `options_` and `prefix_`.
   const std::shared_ptr<net::Throttle> throttle_ = std::make_shared<net::Throttle>();
   Informer informer_;
   NotePosition note_position_;

@@ -1,4 +1,4 @@
-// Objects, and the targets that follow from them.
+// Stores Kubernetes objects, and builds the targets that depend on them.
 #include "components/shared/kubernetes/object_stores.h"
 
 #include <algorithm>
@@ -78,7 +78,7 @@ std::vector<TargetGroup> ObjectStores::make_groups(
     if (!room_.admit()) break;
     groups.push_back(make_group(key));
     forget_unmade(key);
-    // Groups differ much in size, and take their memory at once. So it is measured again and again.
+    // Groups differ much in size and allocate at once, so memory use is measured repeatedly.
     constexpr size_t groups_per_measurement = 64;
     if (groups.size() % groups_per_measurement == 0) room_.begin(made());
   }

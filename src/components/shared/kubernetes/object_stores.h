@@ -31,16 +31,16 @@ class ObjectStores {
   // Applies changes of objects of one type. A complete list covers `name_space`, or all namespaces
   // if that is empty.
   ChangeCounts apply(const ObjectType& type, const std::string& name_space, ObjectChanges changes);
-  // Returns the outdated groups of targets in their new form. Groups of deleted objects are empty.
-  // `is_ready` tells for the key of an object whether everything it depends on is known; others
-  // stay outdated. Null: all are ready. New objects also stay so while memory is short.
+  // Rebuilds and returns the outdated target groups; those of deleted objects are empty. An object
+  // stays outdated if `is_ready` (which may be null) says that its dependencies aren't known yet,
+  // or if it is new and memory is short.
   std::vector<TargetGroup> make_groups(
       const std::function<bool(const std::string&)>& is_ready = nullptr);
   // Tells whether the last call had no memory for some object.
   bool is_memory_short() const { return room_.waiting() > 0; }
   // Returns an error for each object that has got no targets, because they would be too large.
   std::vector<Error> take_refusals() { return std::exchange(refusals_, {}); }
-  // The groups with these sources replace those of a predecessor, and are made in any case.
+  // Groups with these sources replace a previous watch's, and are built even if memory is short.
   void keep_places(std::set<std::string> sources) { former_sources_ = std::move(sources); }
 
  private:
@@ -55,8 +55,8 @@ class ObjectStores {
   Attachments attachments_;
   std::map<const ObjectType*, Store> stores_;
   std::set<std::string> outdated_;  // The keys of the objects whose targets must be rebuilt.
-  // The keys of the objects that have never had targets. The newest comes first, so that the place
-  // of a pod goes to its successor.
+  // The keys of the objects that have never had targets. The newest comes first, so that the memory
+  // that a deleted pod frees goes to its replacement.
   std::list<std::string> unmade_;
   std::unordered_map<std::string_view, std::list<std::string>::iterator> place_in_unmade_;
   std::set<std::string> former_sources_;

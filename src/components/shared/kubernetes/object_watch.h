@@ -1,5 +1,5 @@
-// The objects of some kinds as they are in the cluster, for components that look at several kinds
-// together.
+// Keeps a current copy of the cluster's objects of selected kinds, for components that need several
+// kinds together.
 #pragma once
 
 #include <functional>

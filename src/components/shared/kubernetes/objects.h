@@ -95,7 +95,7 @@ struct Service final : ClusterObject {
   std::string cluster_ip;
   std::string external_name;
   std::string load_balancer_ip;
-  // It is "IPv4" or "IPv6" for a dual-stack service, and otherwise empty.
+  // "IPv4" or "IPv6" for a dual-stack service, and otherwise empty.
   std::string primary_family;
   std::vector<ServicePort> ports;
   bool operator==(const Service&) const = default;

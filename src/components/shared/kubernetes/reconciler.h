@@ -20,7 +20,7 @@ struct ReconcilerSettings {
   Duration interval{};
 };
 
-// Checks the interval under the name that the arguments use.
+// Checks that the argument sync_interval is positive.
 inline Result<> check_sync_interval(Duration interval) {
   if (interval > Duration::zero()) return {};
   return fail("sync_interval must be greater than 0");

@@ -27,11 +27,11 @@ class Secrets {
   // Invalidates the cache, so that changes are seen. The old values stay in use if the server
   // doesn't answer.
   void forget();
-  // Makes only the next lookups fetch their values again.
+  // Makes the next lookups fetch their values again, without the other effects of forget().
   void expire() { fetched_.clear(); }
   // Takes the values of an earlier cache, for the case that the server doesn't answer.
   void inherit(Secrets earlier);
-  // Tells whether a value is unknown for a reason that will pass.
+  // Tells whether a value is unknown because of a temporary problem.
   bool is_incomplete() const { return is_incomplete_; }
   // Whether the server failed to answer since the last forget(), so that asking again soon helps.
   bool has_failed() const { return has_failed_; }

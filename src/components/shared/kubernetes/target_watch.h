@@ -52,7 +52,7 @@ class TargetWatch {
   };
   struct News {
     size_t followed;
-    std::optional<ObjectChanges> changes;  // It is empty if the server forbids listing the objects.
+    std::optional<ObjectChanges> changes;  // Empty if the server forbids listing the objects.
   };
 
   void follow(const ObjectType& type);

@@ -5,7 +5,7 @@
 namespace alloy::mysql {
 
 Result<> ExporterArguments::validate() const {
-  if (data_source_name.empty()) return {};  // The name may come from an environment variable.
+  if (data_source_name.empty()) return {};  // The environment may supply the data source.
   TRY(DataSource::parse(data_source_name.value));
   return {};
 }

@@ -94,7 +94,7 @@ std::optional<double> find_cache_size(std::string_view options) {
 
 using Texts = std::map<std::string, std::string_view, std::less<>>;
 
-// Whether a status or variable is used as a text, too.
+// Tells whether a status or variable is also needed as text.
 bool is_text(std::string_view name) {
   return name.starts_with("wsrep_") || name.starts_with("version") || name == "innodb_version" ||
          name == "tx_isolation" || name == "transaction_isolation";

@@ -11,7 +11,7 @@ constexpr size_t round_answers_min = 4;
 constexpr Duration backlog_time_min = 250ms;
 // A higher limit must raise the rate by at least this share of the ideal gain.
 constexpr double gain_share_min = 0.25;
-// Without a backlog, half the limit is enough if it would be in use for this share of the time.
+// Without a backlog, the limit is halved if the load would fill at most this share of the half.
 constexpr double load_max = 0.9;
 // The number of rounds between trials doubles while the trials don't change the limit.
 constexpr int rest_rounds_min = 2;
@@ -86,7 +86,7 @@ void Concurrency::judge(const Round& round) {
     return try_next(round);
   }
   change_to(before.limit);
-  // If the order of the data has left the new slots empty, the trial says nothing about later data.
+  // If ordering constraints kept the new slots unused, the trial says nothing about later data.
   if (tries_more_ && round.under_way <= before.limit * round.answers) return;
   tries_more_ = !tries_more_ || limit_ <= range_->usual;
   rest();

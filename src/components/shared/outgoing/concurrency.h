@@ -22,7 +22,7 @@ class Concurrency {
   // The situation in which an attempt begins.
   struct Attempt {
     SteadyTime begun_at;
-    size_t under_way = 1;  // The count includes this attempt.
+    size_t under_way = 1;  // Requests in flight, including this one.
     size_t bytes = 0;
     uint64_t period = 0;
   };
@@ -66,7 +66,7 @@ class Concurrency {
 
   std::optional<ConcurrencyRange> range_;
   size_t limit_ = 1;
-  uint64_t period_ = 0;  // It counts changes of the limit, so that older attempts are ignored.
+  uint64_t period_ = 0;  // Counts changes of the limit, so that older attempts are ignored.
   size_t warm_up_ = 0;   // This many answers are ignored, as they may include connection setup.
   Round round_;
   std::optional<Trial> trial_;

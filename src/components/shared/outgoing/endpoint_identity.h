@@ -18,7 +18,7 @@ struct EndpointIdentity {
   DestinationIdentity destination;
   std::string url;
   size_t copy = 0;  // The number of earlier endpoints with the same name and URL.
-  // It asks a file or a cloud for credentials, so a change can give it those of another account.
+  // Credentials come from a file or a cloud, so they may change to those of another account.
   bool has_outside_credentials = false;
 
   std::string released_key() const { return released_reader_key(destination.name, url, copy); }

@@ -41,7 +41,7 @@ struct RunningEndpoint {
   std::shared_ptr<Outbox> outbox;
 };
 
-// Returns the number of plans that have the same name and URL as this one, which is its `copy`.
+// Returns the number of plans with the name and URL of `identity`, for its field `copy`.
 template <class Plan>
 size_t count_copies(const std::vector<Plan>& plans, const EndpointIdentity& identity) {
   return static_cast<size_t>(std::ranges::count_if(plans, [&](const Plan& plan) {
@@ -215,7 +215,7 @@ class EndpointSet {
       }
       owner_.share(*chosen.back(), group);
     }
-    // Those in front have to know of new destinations before the first batch can reach them.
+    // Upstream components must know of new destinations before the first batch can reach them.
     OutputIdentity destinations;
     for (const DurableQueue::Output& output : outputs) destinations.push_back(output.identity[0]);
     std::vector<const Outbox*> outboxes;
@@ -231,7 +231,7 @@ class EndpointSet {
   void separate() {
     std::vector<Plan> plans;
     for (const auto& endpoint : endpoints_) {
-      // The sender still uses the present one, whose observer must not change.
+      // The destination is copied, since the sender still uses the old one and its observer.
       plans.emplace_back(endpoint->plan).destination =
           std::make_shared<Destination>(*endpoint->plan.destination);
     }
@@ -275,7 +275,7 @@ class EndpointSet {
   Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
   std::atomic<bool> wants_separation_ = false;
-  SerialMutex changing_;  // Is held while the outputs of the queue change.
+  SerialMutex changing_;  // Held while the outputs of the queue change.
   DurableQueue queue_;    // The queue is destroyed first, because it uses the other members.
 };
 

@@ -46,7 +46,7 @@ class Destination final : public Transport {
   bool retry_on_429 = true;
   bool announces_retries = true;  // Sends the header Retry-Attempt.
   std::shared_ptr<HttpObserver> observer;
-  std::vector<RequestPreparation> preparations;  // They are applied in this order.
+  std::vector<RequestPreparation> preparations;  // Applied to each request in this order.
 
  private:
   Answer judge(const net::Response& response) const;

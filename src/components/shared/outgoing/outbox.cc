@@ -49,8 +49,9 @@ OpenRequest& Outbox::open(const TenantPointer& tenant, size_t lane) {
 
 // Seals the oldest open request, and moves it to the end of the list for reuse.
 OpenRequest& Outbox::take_oldest() {
-  const auto oldest = std::ranges::min_element(
-      open_, {}, [](const auto& request) { return request->opened_at_; });  // Unset if empty.
+  // Empty requests sort first.
+  const auto oldest =
+      std::ranges::min_element(open_, {}, [](const auto& request) { return request->opened_at_; });
   OpenRequest& request = **oldest;
   seal(request);
   request.tenant_->lanes[request.info_.lane] = nullptr;

@@ -118,8 +118,8 @@ class Outbox {
 
   const Options options_;
   FullRequests full_;
-  Event opened_;       // It is notified when a request gets its first item.
-  Mutex spare_mutex_;  // It may be locked while mutex_ is held.
+  Event opened_;       // Notified when a request gets its first item.
+  Mutex spare_mutex_;  // May be locked while mutex_ is held.
   // The file for the next request is prepared in advance, because that takes as long as filling
   // half of the file.
   std::unique_ptr<FullRequest> spare_ GUARDED_BY(spare_mutex_);

@@ -1,6 +1,6 @@
-// Some endpoints answer data that they can't digest with an internal error, which looks like an
-// outage. It takes a minute to let other requests past one such poisoned request, so a steady
-// sender of them would hold up the others for good. This class remembers the error.
+// Some endpoints answer bad data (a poisoned request) with an internal error, like in an outage.
+// Letting other requests pass such a request takes a minute, so a steady stream of them would block
+// the rest for good. This class remembers the error in order to recognise them at once.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@ namespace alloy::outgoing {
 
 class PoisonDetector {
  public:
-  // Tells whether the answer is an internal error of an endpoint that doesn't give those at random.
+  // Tells whether the answer is an internal error from an endpoint that doesn't fail at random.
   bool may_be_poison(const Answer& answer, const RetryPolicy& policy, SteadyTime now) const {
     constexpr Duration flaky_for = 10min;
     return answer.is_internal_error && policy.expects_poison && policy.trial_max > 0s &&
@@ -26,7 +26,7 @@ class PoisonDetector {
     known_until_ = until;
   }
   void forget() { known_until_ = SteadyTime::min(); }
-  // A request was taken after an internal error, so such errors needn't be about the data.
+  // Notes that a request succeeded after an internal error, so such errors needn't mean bad data.
   void note_recovery(SteadyTime now) {
     recovered_at_ = now;
     forget();

@@ -28,7 +28,7 @@ class RequestOrder {
 
  private:
   struct Group {
-    std::tuple<const SentQueue*, uint32_t, uint16_t> name;  // The log, kind and lanes.
+    std::tuple<const SentQueue*, uint32_t, uint16_t> name;  // The log, key kind and lane count.
     std::map<const Request*, RequestPointer> members;
     std::vector<Request*> first_ones;  // These requests only wait for the previous group.
     std::unordered_map<uint64_t, Request*> last_with_key;

@@ -28,7 +28,7 @@ class Retries {
   bool has_failed_alone() const { return lone_failures_ > 0; }
   bool is_suspect() const { return has_failed_alone() || is_presumed_at_fault_; }
   bool has_internal_error() const { return has_internal_error_; }
-  // Makes the request suspect before others have been taken.
+  // Blames the request for its failures before other requests have succeeded.
   void presume_fault() { is_presumed_at_fault_ = true; }
   void clear_suspicion() {
     is_presumed_at_fault_ = false;
@@ -44,7 +44,7 @@ class Retries {
   Duration trial_ = 0s;         // The time that counts towards RetryPolicy::trial_max.
   Duration backoff_ = 0s;
   bool is_presumed_at_fault_ = false;
-  bool has_internal_error_ = false;  // It is about the last failure.
+  bool has_internal_error_ = false;  // The last failure was an internal error.
 };
 
 }  // namespace alloy::outgoing

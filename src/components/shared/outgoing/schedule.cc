@@ -7,7 +7,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// Fewer failures in a row may well be about a single request.
+// An outage is assumed after this many failures in a row; fewer may be due to one bad request.
 constexpr size_t outage_failures_min = 3;
 // While the whole endpoint seems down, at most this many requests are read to find other tenants.
 constexpr size_t parked_in_outage_max = 64;
@@ -22,7 +22,7 @@ constexpr Duration witness_delay_max = 100ms;
 // the two. Overtaking is therefore tried rarely.
 constexpr Duration overtaking_after = 1min;
 constexpr uint64_t failures_per_overtaking = 20;
-// If more requests in a row get the error of a poisoned one, an outage has the same error.
+// If more requests in a row get the error known for bad data, an outage is assumed instead.
 constexpr size_t presumed_poisoned_max = 32;
 
 // With these factors, a rate limit refuses about one request in six.
@@ -50,7 +50,7 @@ bool has_failed_often(const Request& request) {
          (request.retries.failures() + 1) % failures_per_overtaking == 0;
 }
 
-// With long pauses, 20 failures take many minutes. Where poison is likely, time counts instead.
+// With long pauses, 20 failures take many minutes, so time counts instead if bad data is likely.
 bool begins_new_minute(const Request& request, Duration pause) {
   const Duration failing = request.retries.failing_for();
   return (failing + pause) / overtaking_after > failing / overtaking_after;
@@ -207,11 +207,11 @@ bool Schedule::retry(const RequestPointer& request, const Answer& answer, const 
       std::exchange(request->deliveries_seen_, line.deliveries) != line.deliveries;
   auto pause = request->retries.next(answer, policy, now, {were_others_taken, failure_share_});
   const bool may_be_poison = request->source && poison_.may_be_poison(answer, policy, now);
-  // Until the end of its trial, the request may as well meet an outage of a part of the endpoint.
+  // Before trial_max has passed, the cause may be a partial outage and not the request's data.
   if (may_be_poison && request->retries.has_failed_alone() &&
       (!pause || request->retries.failing_for() >= policy.trial_max)) {
     poison_.learn(answer, now + policy.trial_max);
-    // A line that is full of failed requests sends no others, which could prove their fault.
+    // Give the request up, since a line full of failed requests sends no others to prove them bad.
     if (line.failed.size() + 1 >= failed_max) return false;
   }
   if (!pause) return false;
@@ -250,7 +250,8 @@ Duration Schedule::slow_down(Line& line, const Request& request, const Answer& a
 
 void Schedule::presume_poison(Line& line, Request& request) {
   if (!request.retries.is_suspect() && ++line.presumed_poisoned > presumed_poisoned_max) {
-    // The oldest request that was only presumed to be at fault goes first again.
+    // This is an outage after all, so the oldest request that was only presumed bad goes first
+    // again.
     poison_.forget();
     for (const RequestPointer& each : line.failed | std::views::values)
       if (!each->retries.has_failed_alone()) each->retries.clear_suspicion();
@@ -279,14 +280,14 @@ bool Schedule::may_be_overtaken(const Request& request, const RetryPolicy& polic
 
 void Schedule::call_witness(Line& line, const Request& probe, const Answer& answer,
                             const RetryPolicy& policy, SteadyTime now) {
-  // Poisoned requests may come in a row. Where order doesn't matter, the next witness follows.
+  // Several bad requests may come in a row. If order doesn't matter, the next one is tried too.
   if (const RequestPointer oldest = line.probe();
       oldest && oldest->retries.failing_for() >= witness_after && !probe.is_ordered &&
       probe.retries.failures() == 1 && poison_.may_be_poison(answer, policy, now) &&
       line.failed.size() <= presumed_poisoned_max)
     line.witness_until = now + witness_delay_max;
   if (answer.is_limited || probe.retries.failing_for() < witness_after) return;
-  // If the probe is never given up, breaking the order gains nothing.
+  // If the failing request is never given up, letting others overtake it gains nothing.
   if (probe.is_ordered && policy.trial_max == 0s) return;
   if (answer.may_be_about_request && probe.is_endpoint_up) {
     for (const RequestPointer& request : line.failed | std::views::values) {

@@ -62,9 +62,9 @@ class Schedule {
   // Tells whether no further request of the schedule will be started before shutdown.
   bool has_given_up(SteadyTime now) const;
   bool is_down(const std::string& tenant) const;
-  // Tells whether the tenant is down, and has a request that would notice the end of that.
+  // Tells whether the tenant is down and has a request whose retry would detect the recovery.
   bool is_retrying(const std::string& tenant) const;
-  // Returns the backlog of the tenants that are held up, or zero if `tenant` is one.
+  // Returns the backlog of the tenants that are held up, or zero if `tenant` is among them.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
   // Requests that were appended after the horizon of their tenant wait, until hurry() is called.
@@ -89,11 +89,12 @@ class Schedule {
     Requests failed;  // These requests wait for a retry.
     int64_t horizon_ms = INT64_MAX;
     uint64_t deliveries = 0;
-    uint64_t all_deliveries_at_progress = 0;  // It is set at the line's start and each delivery.
-    size_t failures = 0;                      // The number of consecutive failures.
-    size_t presumed_poisoned = 0;  // The number of such requests since the last delivery.
+    // The total deliveries at the line's start or last delivery.
+    uint64_t all_deliveries_at_progress = 0;
+    size_t failures = 0;           // The number of consecutive failures.
+    size_t presumed_poisoned = 0;  // Requests presumed bad since the last delivery.
     bool is_about_tenant = false;  // The last failure says nothing about other tenants.
-    bool is_probing = false;       // A probe or a witness is under way.
+    bool is_probing = false;       // A request that tests for recovery is in flight.
     uint64_t all_deliveries_at_failure = 0;
     SteadyTime witness_until = SteadyTime::min();
     SteadyTime not_before = SteadyTime::min();
@@ -121,7 +122,7 @@ class Schedule {
                     const RetryPolicy& policy, SteadyTime now);
 
   std::map<std::string, Line> lines_;  // The key is the tenant.
-  Line unqueued_;  // This line never counts as down, because clients wait for its requests.
+  Line unqueued_;  // Requests in no log. They never count as down, because clients wait for them.
   TenantTimes horizon_;
   bool has_tenants_ = false;  // Without tenants, nothing can pass a request that waits.
   uint64_t last_number_ = 0;

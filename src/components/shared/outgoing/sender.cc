@@ -318,7 +318,8 @@ Result<bool> Sender::read_from(const QueuePointer& source) {
   schedule_.add(request);
   const bool is_parked = !request->is_loaded;
   lock.unlock();
-  if (is_parked) source->log->write_borrowed();  // The source needn't wait out the outage.
+  // Writing the records to disk spares their source from waiting out the outage.
+  if (is_parked) source->log->write_borrowed();
   return true;
 }
 

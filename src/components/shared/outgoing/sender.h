@@ -42,7 +42,7 @@ class Sender final {
     std::string crash_folder = {};  // See CrashNote. If the path is empty, crashes aren't tracked.
     std::string component_id = {};
     cost::Meter* cost = nullptr;
-    const HandoverGate* gate = nullptr;  // It is set if the endpoint is another component.
+    const HandoverGate* gate = nullptr;  // Set if the endpoint is another component.
   };
   static constexpr Duration drain_time_default = 5s;
 
@@ -55,7 +55,7 @@ class Sender final {
   void set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues);
   // Pauses sending from the logs until set_queues(), since their data may be for another endpoint.
   void hold();
-  // Queued requests that were appended later wait, until the sender drains. See BacklogOrder.
+  // Requests appended after `horizon` wait, except while the sender drains. See BacklogOrder.
   void set_horizon(TenantTimes horizon);
   bool is_at_horizon() const;
   Backlogs backlogs() const;
@@ -71,9 +71,9 @@ class Sender final {
   // Waits for at most `time` while the endpoint accepts the remaining data, or throughout the grace
   // period even if it fails. It logs how much is left. Call it before asking run() to stop.
   static Task<> drain(std::shared_ptr<Sender> self, Duration time);
-  // Stops the run of a sender whose endpoint is gone. Records that are in no log first get their
-  // answer: a cancelled one may have arrived, and its source would give it to the next tenant too.
-  // Unless the sender is held, it also sends from its logs for as long as the endpoint takes that.
+  // Stops a sender whose endpoint was removed. It first awaits the answers for records in no log,
+  // since a cancelled one may have arrived and its source would resend it to the next tenant.
+  // Unless the sender is held, it also sends from its logs while the endpoint accepts the data.
   static Task<> retire(std::shared_ptr<Sender> self, StopSource run);
   bool has_unqueued() const;
 
@@ -141,7 +141,7 @@ class Sender final {
   const Options options_;
   EndpointHealth health_;
   TaskGroup tasks_;
-  // It is notified when there may be work.
+  // Notified when there may be work.
   const std::shared_ptr<Event> changed_ = std::make_shared<Event>();
   Event request_ended_;
   std::atomic<uint64_t> own_requests_ = 0;  // The number of requests that this process has created.
@@ -152,7 +152,7 @@ class Sender final {
   std::shared_ptr<const Transport> transport_ GUARDED_BY(mutex_);
   std::string key_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
-  int64_t last_read_ms_ GUARDED_BY(mutex_) = 0;  // When the last record that was read was appended.
+  int64_t last_read_ms_ GUARDED_BY(mutex_) = 0;  // The append time of the last record read.
   std::vector<QueuePointer> queues_ GUARDED_BY(mutex_);
   Schedule schedule_ GUARDED_BY(mutex_);
   Concurrency concurrency_ GUARDED_BY(mutex_);

@@ -119,8 +119,8 @@ void Sender::watch(Request& request) {
   request.note = std::make_shared<CrashNote>(options_.crash_folder, queue::checksum(parts), growth);
 }
 
-// Only reading a larger request may end the program, if it was stored under a higher memory limit.
-// So its note watches that too, and it only stays in memory while it is sent.
+// Just reading a request above this size may crash the program if the memory limit was lowered. So
+// its crash note covers the read too, and it only stays in memory while it is sent.
 uint64_t Sender::large_request_bytes() const {
   return bytes_of_share(options_.memory, {.parts = 8});
 }
@@ -152,8 +152,8 @@ void Sender::find_order_keys(Request& request) {
   }
 }
 
-// A sender with a gate has another component as its endpoint, which may need the turn itself. One
-// that drains has no time to wait.
+// A sender to another component doesn't wait for the turn for large work, since that component may
+// need the turn itself. A draining sender has no time to wait.
 bool Sender::must_wait_for(LargeWorkTurn& turn, const Request& request) const {
   const queue::RecordHeader& header = request.record.header;
   const uint64_t bytes = std::max(header.payload_bytes, header.info.unpacked_bytes);
@@ -170,10 +170,10 @@ Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
     if (!request->record.memory) request->unload();
     co_await sleep_for(held_poll, stop);
   }
-  HandoverGate::Pass pass;  // It lasts until the log knows the outcome.
+  HandoverGate::Pass pass;  // Held until the log knows the outcome.
   Task<Outcome> sending = send_parts(request, &pass, stop);
-  // A record that is set aside is settled without a pause, in which other work could end the
-  // program, so that the next start would set it aside again.
+  // A record that is set aside is settled without suspending. Otherwise, other work could crash the
+  // program in between, and the next start would set the record aside again.
   if (request->note && !has_crashed_too_often(*request)) {
     // A processor's output may differ at each start, so after a crash the record is stored first.
     if (request->source && request->record.memory &&
@@ -273,8 +273,8 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
       lock.unlock();
       if (note) follow_note(*note, *request, *way);
     }
-    // A transport may need many times the size of a request, which has been stored under a higher
-    // limit.
+    // A request stored under a higher memory limit may not fit, as a transport needs many times its
+    // size.
     const uint64_t fitting_bytes =
         std::max(bytes_of_share(options_.memory, {.parts = 32}), fitting_bytes_min);
     if (request->source && request->attempts == 0 &&

@@ -108,7 +108,7 @@ struct RetryPolicy {
   uint64_t attempts_max = 0;  // A record is given up after this many failures; 0 means never.
   // A record that fails for this long while the endpoint takes others is given up; 0: never.
   Duration trial_max = 1min;
-  // A waiting client can't outlast an outage, so all time counts towards trial_max.
+  // Set if a client waits. It can't outlast an outage, so all time counts towards trial_max.
   bool has_waiting_client = false;
   // The protocol says that an internal error is final, so endpoints give it for bad data.
   bool expects_poison = false;
@@ -132,11 +132,11 @@ class Transport : public RetryPolicy {
     Clock* clock = nullptr;
     // This state is kept between attempts, even if the transport is replaced.
     std::shared_ptr<void>* progress = nullptr;
-    // If this is set, the transport may call it once the next record can't overtake this one.
+    // An optional callback for the transport, once the next record can't overtake this one.
     std::function<void()> taken = nullptr;
     // If true, a transport that keeps order sends a request without data for the record's tenant.
     bool is_empty = false;
-    std::string_view tenant = {};  // It replaces the tenant of a record that has none.
+    std::string_view tenant = {};  // The tenant for a record that has none.
     // Returns the destinations that must not get the record, or nothing while a load decides that.
     // It is null for a record that is in no queue.
     std::function<std::optional<std::vector<uint64_t>>()> withheld_from = nullptr;

@@ -44,7 +44,7 @@ class WriteBehind {
     queue::RecordInfo info;
     std::string head;  // The payload consists of the head followed by the body.
     std::span<const std::string_view> body;  // The body is only borrowed for the call.
-    std::shared_ptr<std::string> memory;     // If set, it owns the body, which then has one part.
+    std::shared_ptr<std::string> memory;     // If set, owns the body, which then has one part.
     DeliveryPointer delivery;  // The delivery is kept until the record is written or sent.
     Wait wait = Wait::not_at_all;
   };
@@ -81,7 +81,7 @@ class WriteBehind {
   Clock& clock_;
   const HandoverGate* const gate_;
   std::atomic<size_t> limit_ = 1;
-  Event begun_;  // It wakes the idle task when a record is added.
+  Event begun_;  // Wakes the idle task when a record is added.
   const std::shared_ptr<Spares> spares_ = std::make_shared<Spares>();
   Mutex mutex_;
   std::deque<Unwritten> unwritten_ GUARDED_BY(mutex_);

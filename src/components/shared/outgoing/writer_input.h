@@ -19,7 +19,7 @@ class WriterInput : public ExportedReceiver<Batch> {
   using Outboxes = std::vector<std::shared_ptr<Outbox>>;
   using ExportedReceiver<Batch>::ExportedReceiver;
 
-  // Both have to work until close() is called. `separate` asks for an outbox for each endpoint.
+  // Both arguments must stay valid until close(). `separate` requests one outbox per endpoint.
   void set_queue(DurableQueue& queue, std::function<void()> separate) {
     queue_ = &queue;
     separate_ = std::move(separate);
@@ -56,7 +56,7 @@ class WriterInput : public ExportedReceiver<Batch> {
     const ReadLock lock(outboxes_mutex_);
     return use(outboxes_);
   }
-  // The same, with only those that may get the present batch. It skips `use` if none may.
+  // Calls `use` with only the outboxes that may get the current batch, or not at all if none may.
   template <class Use>
   Result<> with_recipients(Use use) const {
     const ReadLock lock(outboxes_mutex_);
@@ -84,7 +84,7 @@ class WriterInput : public ExportedReceiver<Batch> {
 
   DurableQueue* queue_ = nullptr;
   std::function<void()> separate_;
-  mutable SharedMutex outboxes_mutex_;  // It is held for reading while the outboxes are used.
+  mutable SharedMutex outboxes_mutex_;  // Held for reading while the outboxes are used.
   Outboxes outboxes_ GUARDED_BY(outboxes_mutex_);
   mutable Mutex destinations_mutex_;
   OutputIdentity destinations_ GUARDED_BY(destinations_mutex_);

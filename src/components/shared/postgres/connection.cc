@@ -112,7 +112,7 @@ Result<> PostgresConnection::open(const DataSource::Options& options) {
   return {};
 }
 
-// Several servers may answer at once, and whoever has asked makes something of the rows.
+// Checks the whole process, since several servers may answer at once and callers process the rows.
 bool fits_again(size_t bytes) {
   return program_memory_limit() == 0 || resident_bytes() + bytes <= program_memory_limit();
 }
@@ -135,7 +135,7 @@ Result<> PostgresConnection::wait_for_result() {
     // The library gathers a whole row before it tells its size, and then two copies are made.
     const uint64_t grown = std::max(resident_bytes(), *resident_before) - *resident_before;
     if (grown <= program_memory_limit() / 16 || fits_again(2 * grown)) continue;
-    pq.finish(std::exchange(handle_, nullptr));  // Nothing else frees its buffer.
+    pq.finish(std::exchange(handle_, nullptr));  // Only closing frees libpq's buffer.
     return no_memory();
   }
 }
@@ -145,12 +145,12 @@ sql::ColumnType column_type_of(Oid type) {
   switch (type) {
     case 16:
       return sql::ColumnType::boolean;
-    case 700:  // real
-    case 701:  // double precision
+    case 700:  // The type `real`.
+    case 701:  // The type `double precision`.
       return sql::ColumnType::floating;
-    case 1082:  // date
-    case 1114:  // timestamp
-    case 1184:  // timestamptz
+    case 1082:  // The type `date`.
+    case 1114:  // The type `timestamp`.
+    case 1184:  // The type `timestamptz`.
       return sql::ColumnType::time;
     default:
       return sql::ColumnType::other;

@@ -117,7 +117,7 @@ Result<DataSource> DataSource::parse(std::string_view text) {
     for (auto& [name, value] : net::parse_query(url->query)) source.set(name, std::move(value));
   } else {
     const size_t scheme = text.find("://");
-    // Anything but a scheme in front of "://" may have a password in it.
+    // The error only quotes a plain scheme, since other text before "://" may contain a password.
     const bool has_scheme = scheme != text.npos && text.find_first_of("=:@ \t\r\n") == scheme;
     if (scheme != text.npos || !text.contains('='))
       return fail(

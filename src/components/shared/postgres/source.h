@@ -31,7 +31,7 @@ class Source final : public MetricsSource {
     Server server;
   };
 
-  // All of these run on threads of the scrape, one for each server.
+  // The following functions run on the scrape's threads, one thread per server.
   Result<> read_server(size_t index, const sql::Limits& limits, Metrics& out, bool* is_reached);
   // Reuses the connection of the last scrape, or opens a new one if it is lost.
   Result<Reached> reach(size_t index, const sql::Limits& limits);

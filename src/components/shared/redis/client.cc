@@ -20,7 +20,7 @@ constexpr size_t info_bytes_max = 16 << 20;
 std::string without_password(std::string_view error, const Client::Command& command) {
   if (command.front() != "AUTH") return std::string(error);
   error = error.substr(0, error.find(", with args beginning with"));
-  constexpr size_t password_size_min = 8;  // Shorter ones would match ordinary words.
+  constexpr size_t password_size_min = 8;  // Shorter passwords would match normal words.
   if (command.back().size() < password_size_min) return std::string(error);
   return replace_text(error, command.back(), "xxxxx", -1);
 }
@@ -32,7 +32,7 @@ Result<Address> Address::parse(std::string_view text) {
   if (text.starts_with("unix://")) text.remove_prefix(7);
   if (text.starts_with("tcp://")) text.remove_prefix(6);
   if (text.starts_with('/') || !text.contains("://")) {
-    // Errors quote the place, and a login in the syntax of another client can't be part of one.
+    // Errors quote the address, so a login in another client's syntax is removed from it.
     address.place = text.starts_with('/') ? std::string(text)
                                           : without_stray_password(without_credentials(text));
     return address;

@@ -16,7 +16,7 @@ struct Reply {
   enum class Kind : unsigned char { null, text, number, array, error };
 
   Kind kind = Kind::null;
-  std::string text;  // It also holds the digits of a number or the message of an error.
+  std::string text;  // Also holds the digits of a number or the message of an error.
   std::vector<Reply> items;
 
   // Returns the text of an item, or an empty string if the index is out of range.

@@ -23,7 +23,7 @@
 
 namespace alloy::rules {
 
-// The ruler and the selected resources.
+// The arguments that describe the ruler and select the resources.
 struct RulerArguments {
   std::string address;
   std::string tenant_id;

@@ -24,7 +24,7 @@ struct SyncSettings {
   bool missing_is_empty = false;  // Tells whether 404 means that there are no rules.
   Duration interval = 5min;
   std::string prefix;     // The prefix of our namespaces.
-  std::string separator;  // It separates the parts of our namespaces' names.
+  std::string separator;  // Separates the parts of our namespaces' names.
   // Adapts the groups of one resource to the arguments. Fails for rules that the ruler would
   // reject.
   std::function<Result<>(const RuleResource&, std::vector<RuleGroup>&)> adapt;

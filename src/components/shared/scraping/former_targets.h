@@ -18,7 +18,7 @@ class FormerTargets {
     std::ranges::sort(by_hash_, {}, &Entry::first);
   }
 
-  // The targets that this thread builds are looked up while it lives.
+  // While a Scope lives, targets that this thread builds are looked up in the former list.
   class Scope {
    public:
     explicit Scope(const FormerTargets* former) : outer_(std::exchange(current_, former)) {}

@@ -7,8 +7,7 @@
 namespace alloy {
 namespace {
 
-// One that was left out is forgotten after so many intervals of its target, and no sooner than
-// this.
+// A skipped scrape is remembered for this many scrape intervals, and at least for remembered_min.
 constexpr int intervals_remembered = 3;
 constexpr Duration remembered_min = 30s;
 constexpr Duration said_every = 1min;

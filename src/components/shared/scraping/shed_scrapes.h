@@ -1,5 +1,5 @@
-// Scrapes that are left out as a whole because there is no time or no memory for them:
-// said in the log now and then, and part of the component's health while it lasts.
+// Reports scrapes that are skipped for lack of time or memory: periodically in the log, and in the
+// component's health while the problem lasts.
 #pragma once
 
 #include <optional>
@@ -20,10 +20,10 @@ std::string_view name_of(ShedReason reason);
 
 class ShedScrapes {
  public:
-  // `wake` is notified when there is a warning to log. All outlive it.
+  // `wake` is notified when there is a warning to log. All arguments must outlive this object.
   ShedScrapes(const Logger& logger, Clock& clock, WakeSignal& wake);
 
-  // Scrapes of targets with this interval are left out. From any thread.
+  // Counts skipped scrapes of targets with this interval. It may be called from any thread.
   void count(ShedReason reason, Duration interval, size_t scrapes = 1);
   // Says in the health whether scrapes are left out, and returns when to call it again at the
   // latest.
@@ -39,9 +39,9 @@ class ShedScrapes {
   const Logger& logger_;
   Clock& clock_;
   WakeSignal& wake_;
-  std::string reported_;  // Only the component's strand uses it.
+  std::string reported_;  // Used only on the component's strand.
   mutable Mutex mutex_;
-  SteadyTime over_at_ GUARDED_BY(mutex_);  // When the last one that was left out is forgotten.
+  SteadyTime over_at_ GUARDED_BY(mutex_);  // When the last skipped scrape is forgotten.
   SteadyTime said_at_ GUARDED_BY(mutex_);
   uint64_t unsaid_ GUARDED_BY(mutex_) = 0;
   ShedReason reason_ GUARDED_BY(mutex_) = ShedReason::overload;

@@ -59,7 +59,7 @@ class Rows {
  private:
   std::vector<std::string> columns_;
   std::vector<Value> values_;
-  std::vector<ColumnType> types_;  // It is empty if the connection doesn't report column types.
+  std::vector<ColumnType> types_;  // Empty if the connection doesn't report column types.
 };
 
 // Parses a number or boolean as databases write it, such as "12.5", "NaN", "t" or "YES".

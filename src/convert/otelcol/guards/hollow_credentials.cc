@@ -69,7 +69,7 @@ bool drop_hollow_credentials(Draft& arguments, const HollowLines& hollow) {
     const Value rest = without_lines(block.value(name), hollow, name == "inline");
     if (equal(rest, block.value(name))) continue;
     has_dropped = true;
-    // An empty literal would be a choice, and an empty list of users a mistake.
+    // An empty literal would count as deliberate, and an empty list of users would be an error.
     if (rest.is_string() && trim(rest.as_string()).empty())
       block.set(name, Expression{name == "inline" ? R"("# no users")" : R"(sys.env(""))"});
     else

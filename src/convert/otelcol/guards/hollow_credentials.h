@@ -1,6 +1,6 @@
-// A line of a setting is hollow if all its references are empty, as "team-${env:UNSET}" is. What is
-// left stands in the configuration for anyone to read, so no server accepts it as a credential.
-// In a line of htpasswd, only the references in the password count.
+// A line of a setting is hollow if all its references are empty, as in "team-${env:UNSET}". Anyone
+// who reads the configuration knows the remainder, so no server accepts it as a credential. In a
+// line of htpasswd, only the references in the password count.
 #pragma once
 
 #include <map>
@@ -23,7 +23,7 @@ struct ReferencePlace {
 enum class HollowPart : unsigned char { all, after_colon };
 using HollowLines = std::map<std::string, HollowPart, std::less<>>;
 
-// The places are in order, and leave out the references that are empty by choice.
+// `places` must be in order, and omit the references that are deliberately empty.
 void add_hollow_lines(std::string_view text, std::span<const ReferencePlace> places,
                       HollowLines& lines);
 

@@ -87,7 +87,7 @@ bool find_path_to(const YamlNode& wanted, const YamlNode& node, KeyPath& path) {
   return false;
 }
 
-// A null on the way is a choice, so the place doesn't count as left out then.
+// An explicit null along the path is deliberate, so the place doesn't count as left out.
 bool is_left_out(const YamlNode& root, const KeyPath& place) {
   const YamlNode* node = &root;
   for (const std::string& key : place) {
@@ -110,8 +110,8 @@ void add_guards_below(const YamlNode& node, const std::string& prefix, KnownGuar
 }
 
 struct DraftedBlock {
-  std::string name;  // "receiver/otlp: http"
-  std::string kind;  // "otelcol.receiver.otlp: http"
+  std::string name;  // The Collector's name, such as "receiver/otlp: http".
+  std::string kind;  // Our name, such as "otelcol.receiver.otlp: http".
   const Schema& schema;
   Draft& draft;
   const YamlNode& settings;
@@ -144,7 +144,7 @@ struct DraftedBlock {
     return "default port of " + kind;
   }
 
-  // A literal without a value keeps nobody out, so it is no guard.
+  // An empty literal protects nothing, so it doesn't count as a guard.
   bool has_guard(const Field& field) const {
     const auto* const entry = field.is_guard ? std::as_const(draft).find(field.name) : nullptr;
     if (entry == nullptr) return false;
@@ -177,8 +177,9 @@ GuardNames guards_of_servers(const DraftedBlock& block) {
 struct ServerReview {
   MergedSources& sources;
   std::string idle_authenticator;
-  KnownGuards guards = {};  // These are of all servers: two on other hosts may share a port.
-  GuardNames removed = {};  // These former guards are gone by choice.
+  // The guards of all servers, since two on different hosts may share a port.
+  KnownGuards guards = {};
+  GuardNames removed = {};  // Former guards that were removed on purpose.
   bool has_shut = false;
   std::set<std::string> handlers = {};  // Servers use these authenticators.
 
@@ -219,7 +220,7 @@ struct ServerReview {
                             block.settings.line);
   }
 
-  // A guard that an earlier source or load had is only gone if no text may be cut off before it.
+  // A former guard only counts as removed if no text may have been truncated before it.
   std::string find_cut_guard(const DraftedBlock& server, GuardNames& gone) const {
     KeyPath path;
     // The settings of Cloudflare's server are below `logs`.
@@ -272,12 +273,12 @@ struct ServerReview {
     return fmt::format("a source is empty and nothing uses {}; {}", idle_authenticator, advice);
   }
 
-  // A text may also be cut off before a server, which the next load then finds without its guard.
+  // Missing servers keep their guards on record, since the text may be truncated before them.
   KnownGuards guards_to_remember() const {
     KnownGuards all;
     bool keeps_former = has_shut;
     for (const auto& [name, digests] : sources.former_guards) {
-      // The names of written guards begin with a section. Each load finds them again.
+      // Guards whose names begin with a section are skipped, since each load finds them again.
       const std::string_view owner = std::string_view(name).substr(0, name.find(": "));
       const size_t slash = owner.find('/');
       if (guards.contains(name) || removed.contains(name) ||
@@ -335,7 +336,7 @@ void mark_erasing_end(const YamlNode& earlier, YamlNode& source) {
       source.members[static_cast<size_t>(last_member(source) - source.members.data())];
   nest_path(last);
   const YamlNode* const before = earlier.find(last.key);
-  if (before == nullptr || last.key == "auth") return;  // An empty reference for it is an error.
+  if (before == nullptr || last.key == "auth") return;  // `auth` can't be an empty reference.
   mark_erasing_end(*before, last.value);
   const std::string& text = last.value.text;
   const bool is_half_key = last.value.line > last.line && !text.empty() &&
@@ -355,7 +356,7 @@ KnownGuards shut_where_guards_are_missing(std::vector<Component>& components,
                                           const CollectorConverter::Origins& origins,
                                           Catalogue catalogue, MergedSources& sources) {
   ServerReview servers{sources, find_idle_authenticator(sources.root, origins)};
-  std::vector<std::pair<std::string, DraftedBlock>> blocks;  // Each has the id of its component.
+  std::vector<std::pair<std::string, DraftedBlock>> blocks;  // Each with its component's id.
   for (Component& component : components) {
     const auto origin = origins.find(component.id());
     const Schema* schema = find_arguments(catalogue, component.name);

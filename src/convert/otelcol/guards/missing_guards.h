@@ -1,5 +1,5 @@
-// Shuts the servers whose guard may belong in a part of the configuration that is empty or
-// cut off, such as a file that is being written.
+// Disables servers whose guard (a setting that protects them) may be missing because a part of the
+// configuration is empty or truncated, such as a file that is being written.
 #pragma once
 
 #include <vector>
@@ -12,8 +12,8 @@ namespace alloy::convert::otelcol {
 // Adds the guards in a tree that stands at the path, under names such as "receivers: zipkin: auth".
 void add_written_guards(const YamlNode& tree, const KeyPath& path, KnownGuards& guards);
 
-// A reference that a later source replaces is never read, so nobody knows its guards. If a text
-// does that with a key or half a key at its open end, the section counts as an empty reference.
+// A reference that a later source replaces is never read, so its guards are unknown. If the
+// replacing key is at the possibly truncated end, the section counts as an empty reference.
 void mark_erasing_end(const YamlNode& earlier, YamlNode& source);
 
 // Warns of each server that it shuts. Returns the `former_guards` for the next load.

@@ -76,7 +76,7 @@ const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath
     if (std::ranges::mismatch(text.place, path).in1 != text.place.end()) continue;
     const Statement statement = statement_on(*text.tree, std::span(path).subspan(text.place.size()),
                                              text.has_open_end, text);
-    // A text that has clearly been cut off may go back to any section by a key with "::".
+    // The missing rest of a clearly truncated text could set any section through a key with "::".
     const bool may_follow = statement == Statement::may_follow || text.is_clearly_cut;
     if (may_follow && !whole_digests.contains(text.digest)) cut = &text;
     // An empty text sets nothing.

@@ -19,29 +19,28 @@ using KeyPath = std::vector<std::string>;
 inline constexpr size_t key_path_bytes_max = 1024;
 
 struct ConfigText {
-  // A flag or a variable comes in one piece, but a shell may have left a value out of it.
+  // A flag or a variable can't be truncated, but a shell may have left a value out of it.
   enum class Origin : unsigned char { file, command_line };
   ConfigText(std::string shown, std::string_view bytes, Origin origin, YamlNode parsed);
 
   std::string name;
   std::shared_ptr<const YamlNode> tree;  // Each translation has a copy of the sources.
   KeyPath place = {};                    // A referenced file stands for the value at this place.
-  size_t line = 0;     // It is the first line of a source, or that of the reference.
-  std::string digest;  // It stands for the name and the content.
+  size_t line = 0;     // The first line of a source, or the line of the reference.
+  std::string digest;  // A digest of the name and the content.
   bool has_open_end = false;
-  // It ends with an empty section or item. Deeper keys often have no value, such as `debug:`.
+  // The text ends with an empty section or item. Deeper keys, such as `debug:`, may be empty.
   bool is_clearly_cut = false;
-  bool has_open_value = false;  // Its last value has no closing mark and is no written null.
-  std::string unended_line;  // This is the last line of a file if its value is open and no line end
-                             // follows.
+  bool has_open_value = false;  // The last value is unterminated and no explicit null.
+  std::string unended_line;     // A file's last line, if its value is open and no newline follows.
 };
 
-// Returns a text whose rest might still set the value at the path, unless a later one decides on
-// it. The texts are in the order of their lines. Those in `whole_digests` are known to be complete.
+// Returns a possibly truncated text whose rest might set the value at the path, unless a later text
+// sets it. The texts are in line order. Those in `whole_digests` are known to be complete.
 const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath& path,
                                 std::string_view whole_digests);
 
-// Returns true if there is such a text for the path, or for a reference below it.
+// Tells whether find_cut_text() finds a text for the path, or for a reference below it.
 bool may_be_cut_within(std::span<const ConfigText> texts, const KeyPath& path,
                        std::string_view whole_digests);
 

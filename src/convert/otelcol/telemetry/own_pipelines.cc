@@ -50,7 +50,7 @@ YamlNode own_exporter_settings(const YamlNode& sender, const YamlNode& otlp,
   for (const YamlNode* owner : {&sender, &otlp})
     if (const std::string_view timeout = owner->text_of("timeout"); !timeout.empty())
       exporter.set("timeout", text_node(fmt::format("{}ms", timeout)));
-  // A program that sends its log to itself logs about that. The wait keeps this from running wild.
+  // A program that sends its log to itself logs about that too. The delay slows this feedback loop.
   exporter.at("sending_queue").at("batch").set("flush_timeout", text_node("1s"));
   return node;
 }
@@ -70,7 +70,7 @@ std::optional<YamlNode> delta_settings(const YamlNode& otlp, Diagnostics& diagno
   Settings processor(node);
   processor.set("initial_value", text_node("keep"));
   if (preference == "delta") return node;
-  // The Collector observes these counters instead of adding to them.
+  // These counters are observed values in the Collector, so they stay cumulative.
   processor.at("exclude").set("match_type", text_node("regexp"));
   processor.at("exclude").set("metrics", list_node({"^otelcol_process_"}, otlp.line));
   return node;
@@ -107,7 +107,8 @@ struct OwnSignal {
 bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& entry, size_t number,
                       Diagnostics& diagnostics) {
   if (entry.members.size() != 1) return false;
-  const YamlNode& sender = entry.members.front().value;  // "periodic", "batch" or "simple"
+  // The key is "periodic", "batch" or "simple".
+  const YamlNode& sender = entry.members.front().value;
   const YamlNode& otlp = member_or_null(member_or_null(sender, "exporter"), "otlp");
   const std::string_view protocol = otlp.text_of("protocol");
   const bool is_grpc = protocol.starts_with("grpc");

@@ -11,16 +11,16 @@ namespace alloy::convert::otelcol {
 void report_others(const YamlNode& map, std::initializer_list<std::string_view> known,
                    Diagnostics& diagnostics);
 
-// What has become a pipeline is no longer in `service.telemetry`. `root` must have pipelines.
+// Moves the parts that become pipelines out of `service.telemetry`. `root` must have pipelines.
 void add_own_pipelines(YamlNode& root, Diagnostics& diagnostics);
 
-// These write the receivers.
+// These functions build the receivers for the program's own telemetry.
 void build_own_metrics(const Substitution& substitution);
 void build_own_logs(const Substitution& substitution);
 void build_own_traces(const Substitution& substitution);
 
-// Gives the resource, and the Collector's ids by ours, to the components that report on the
-// program.
+// Passes the resource and a map from our ids to the Collector's to the components that report on
+// the program.
 void identify_own_telemetry(const YamlNode& root, const Value& ids, SourceReader& reader,
                             std::vector<Component>& components, Diagnostics& diagnostics);
 

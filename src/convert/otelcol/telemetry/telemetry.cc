@@ -39,7 +39,7 @@ Severity severity_in(Wiring wiring, Severity in_conversion) {
   return wiring == Wiring::as_collector ? Severity::warning : in_conversion;
 }
 
-// A variable that a conversion leaves in the text can't choose among the words.
+// The setting must be one of the words; an unexpanded variable can't select one.
 void check_word(const YamlNode& map, std::string_view key,
                 std::initializer_list<std::string_view> words, Diagnostics& diagnostics) {
   const YamlNode* const given = map.find(key);
@@ -141,7 +141,7 @@ std::vector<Draft> metrics_pages(const YamlNode& metrics, Diagnostics& diagnosti
       const auto flag = member.value.boolean();
       if (member.key == "without_scope_info" && flag == true) continue;
       if (flag && (member.key == "without_type_suffix" || member.key == "without_units")) {
-        // Whoever chooses among the Collector's names doesn't rely on those of this program.
+        // A user who configures the Collector's metric names doesn't need this program's own names.
         names.set("exclusive", Value::boolean(true));
         names.set(member.key, Value::boolean(*flag));
         continue;

@@ -20,7 +20,7 @@ constexpr uint64_t redirect_body_max = 64 << 10;
 constexpr size_t error_text_max = 64 << 10;
 // The limit for bodies without their own limit, so that a server can't fill our memory.
 constexpr size_t kept_body_max = 512 << 20;
-// Memory is only taken on a sender's word up to this.
+// At most this much is reserved in advance for the size that a server announces.
 constexpr uint64_t reserve_max = 8 << 20;
 
 BodySink make_sink(const Request& request, Response& response) {
@@ -52,7 +52,7 @@ bool AnswerReceiver::keep(Result<> result) {
 }
 
 bool AnswerReceiver::receive_head_line(std::string_view line) {
-  if (has_head_ && request_.trace == nullptr) return true;  // Trailers.
+  if (has_head_ && request_.trace == nullptr) return true;  // The line is a trailer.
   head_size_ += line.size();
   if (head_size_ > head_size_max) {
     return keep(fail("net/http: server response headers exceeded 1048576 bytes; aborted"));

@@ -19,9 +19,9 @@ class AnswerReceiver final : public Receiver {
   bool receive_body(std::string_view piece) override;
   bool receive_body_in_place(size_t size, const Fill& fill) override;
   bool is_held() const override { return request_.throttle && request_.throttle->is_closed(); }
-  // A whole head at once, from an in-process handler.
+  // Takes a complete response head from an in-process handler.
   bool receive_head(int status, const Headers& headers);
-  // After the last byte.
+  // Must be called after the last byte of the response.
   Result<> finish();
 
   bool has_head() const { return has_head_; }

@@ -37,7 +37,7 @@ Task<> AnswerStream::fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<Ht
   self->changed_.notify();
 }
 
-// Returns nothing at a stop.
+// Waits for data and returns the number of unread bytes, or nothing if stopped.
 Task<std::optional<size_t>> AnswerStream::await_bytes(StopToken stop) {
   do {
     const MutexLock lock(mutex_);

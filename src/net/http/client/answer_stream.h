@@ -27,7 +27,7 @@ class AnswerStream {
                         Throttle::Bodies bodies = Throttle::Bodies::few)
       : unread_max_(unread_max), throttle_(std::make_shared<Throttle>(bodies)) {}
 
-  // Sends the request and takes its answer until it ends, whatever its status. Once.
+  // Sends the request and streams its response, whatever the status. Call it only once.
   static Task<> fill(std::shared_ptr<AnswerStream> self, std::shared_ptr<HttpClient> client,
                      Request request, StopToken stop);
 
@@ -54,7 +54,7 @@ class AnswerStream {
   Event changed_;
   mutable Mutex mutex_;
   std::string unread_ GUARDED_BY(mutex_);
-  std::optional<Result<>> outcome_ GUARDED_BY(mutex_);  // Once there is nothing more to come.
+  std::optional<Result<>> outcome_ GUARDED_BY(mutex_);  // Set when the response has ended.
   int status_ GUARDED_BY(mutex_) = 0;
   std::string status_line_ GUARDED_BY(mutex_);
 };

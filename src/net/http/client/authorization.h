@@ -11,7 +11,7 @@ namespace alloy::net {
 
 std::string encode_base64(std::string_view bytes);
 
-// "Basic dTpw".
+// Returns a value for the Authorization header, such as "Basic dTpw".
 std::string basic_authorization(std::string_view user, std::string_view password);
 
 // Reads the files that the options name. Errors: "unable to read basic auth password: …".

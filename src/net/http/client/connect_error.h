@@ -8,8 +8,8 @@
 namespace alloy::net {
 
 struct ConnectError {
-  std::string code;     // "unavailable"
-  std::string message;  // The server's own, or the status line.
+  std::string code;     // A Connect error code, such as "unavailable".
+  std::string message;  // The server's error message, or else the HTTP status line.
 
   std::string to_string() const { return code + ": " + message; }
 };

@@ -24,7 +24,7 @@ size_t size_of_spelling(std::string_view text, char wanted) {
 }
 
 void overwrite(std::string& body, std::string_view secret) {
-  // Shorter ones would match ordinary words.
+  // Shorter secrets would match ordinary words.
   constexpr size_t secret_size_min = 8;
   if (secret.size() < secret_size_min) return;
   for (size_t at = 0; at < body.size(); ++at) {
@@ -74,7 +74,7 @@ void overwrite_login(std::string& body, const Request& request) {
       if (names_credentials(name)) overwrite(body, value.text());
 }
 
-// A key may travel under any name. Other values of this length help little in an error.
+// An API key may be in any header. Hiding other long values costs an error text little.
 bool may_be_key(const Header& header) {
   constexpr size_t key_size_min = 16;
   constexpr std::array public_names = {"Accept",
@@ -105,7 +105,7 @@ void hide_echoed_credentials(std::string& answer, const Headers& sent) {
   for (const Header& header : sent) {
     const bool is_credential = names_credentials(header.name) || carries_credentials(header.name);
     if (!is_credential && !may_be_key(header)) continue;
-    // Under another name, a first word needn't be a scheme.
+    // In a header not known for credentials, the first word may be part of the secret.
     if (!is_credential) overwrite(answer, header.value);
     overwrite_field(answer, header.value);
   }

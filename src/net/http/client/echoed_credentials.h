@@ -12,9 +12,9 @@ namespace alloy::net {
 // formats remain readable. `authorization` is what the client has added to the headers.
 void hide_echoed_credentials(Response& response, const Request& request,
                              const HttpClientOptions& options, std::string_view authorization);
-// Does the same for the credentials in `sent`, in any text that a server has answered.
+// Overwrites the credentials from the headers `sent` in any text from a server.
 void hide_echoed_credentials(std::string& answer, const Headers& sent);
-// Does the same for a secret that was sent under a name which says nothing.
+// Overwrites a secret that was sent under a name that doesn't mark it as a credential.
 void hide_echoed_secret(std::string& answer, std::string_view secret);
 
 }  // namespace alloy::net

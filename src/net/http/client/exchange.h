@@ -1,5 +1,4 @@
-// One request and its answer on the wire: what http_client.cc and the clients behind it tell each
-// other.
+// One request and its response: the interface between http_client.cc and the transports behind it.
 #pragma once
 
 #include <functional>
@@ -26,7 +25,7 @@ class Receiver {
   // A line of the head without its line end; the empty line ends the head.
   virtual bool receive_head_line(std::string_view line) = 0;
   virtual bool receive_body(std::string_view piece) = 0;
-  // Writes bytes to a place of this size, and returns how many.
+  // A function that writes into a buffer of the given size, and returns the number of bytes.
   using Fill = std::function<size_t(char*, size_t)>;
   // Like receive_body(), but `fill` writes up to `size` bytes straight to where the receiver keeps
   // them. A receiver that has no such place doesn't call it.
@@ -41,40 +40,40 @@ struct Exchange {
     return !body.empty() || method == "POST" || method == "PUT" || method == "PATCH";
   }
 
-  // The request.
+  // These fields describe the request.
   std::string method;
-  std::string url;          // Without user and password.
-  std::string host;         // Its host, without port and brackets.
-  std::string target;       // Its path and query.
-  std::string address;      // To connect to in place of the URL's host; empty: none.
+  std::string url;          // The URL without user and password.
+  std::string host;         // The URL's host, without port and brackets.
+  std::string target;       // The URL's path and query.
+  std::string address;      // If set, the address to connect to instead of the URL's host.
   std::string unix_socket;  // The path to connect to in place of the URL's host; empty: none.
   Headers headers;
   std::string_view body;
-  Duration timeout{};                                       // 0: none.
-  Duration idle_timeout = KeepAliveOptions().idle_timeout;  // For the connection, afterwards.
-  bool allows_http2 = false;  // For libcurl, whose connection is then used only once.
+  Duration timeout{};                                       // 0 means no timeout.
+  Duration idle_timeout = KeepAliveOptions().idle_timeout;  // Applies to the kept connection.
+  bool allows_http2 = false;  // Lets libcurl use HTTP/2, on a single-use connection.
   std::shared_ptr<const TlsClientContext>
-      tls;  // For the server or the proxy; null if neither has it.
+      tls;  // TLS settings for the server or proxy; null if neither uses TLS.
   std::optional<Url> proxy;
   Headers connect_headers;
   Receiver* receiver = nullptr;
   ExchangeTrace* trace = nullptr;      // Null if no trace is needed.
   std::shared_ptr<Throttle> throttle;  // May be null.
-  bool wants_peer_address = false;     // Not only if something fails.
-  // Gets each new socket, and says which number it is to have; may be empty.
+  bool wants_peer_address = false;     // Also report the address on success.
+  // If set, gets each new socket and returns the descriptor to use for it.
   std::function<int(int socket)> on_socket;
 
-  // The result.
+  // These fields describe the result.
   int curl_code = 0;
   int os_error = 0;
   long proxy_status = 0;   // The answer to CONNECT.
-  int handshakes = 0;      // The number of those that have begun.
+  int handshakes = 0;      // The number of TLS handshakes that have begun.
   int socket_error = 0;    // The errno of a socket that could not be had.
   long verify_result = 0;  // OpenSSL's X509_V_ERR_*.
-  bool timed_out = false;  // The whole exchange, not just connecting.
+  bool timed_out = false;  // The whole exchange timed out, not just connecting.
   bool stopped = false;
   std::string detail;         // libcurl's own words.
-  std::string peer_address;   // The first one tried, "127.0.0.1:80".
+  std::string peer_address;   // The first address tried, such as "127.0.0.1:80".
   std::string local_address;  // The local address of the connection, if there was one.
 };
 

@@ -70,7 +70,7 @@ std::string text(const Exchange& exchange, const Url& url) {
       if (exchange.detail.contains("HTTP/0.9") || exchange.detail.contains("Invalid")) {
         return "net/http: HTTP/1.x transport connection broken: malformed HTTP response";
       }
-      // The scheme has been checked before: the answer is of no known kind.
+      // The URL's scheme was checked before, so this code means that the response isn't HTTP.
       if (exchange.curl_code == CURLE_UNSUPPORTED_PROTOCOL) {
         return "net/http: HTTP/1.x transport connection broken: malformed HTTP response";
       }

@@ -11,16 +11,16 @@
 
 namespace alloy::net {
 
-// Asking for one makes the exchange use a connection of its own. Times count from the start; zero:
-// not reached.
+// A traced exchange uses a connection of its own. Times count from its start, and zero means that
+// the phase wasn't reached.
 struct ExchangeTrace {
   Duration name_resolved{};
   Duration connected{};
   Duration tls_done{};
-  Duration sending{};   // Ready to send the request.
-  Duration answered{};  // The first byte of the answer.
+  Duration sending{};   // When the request could be sent.
+  Duration answered{};  // When the response's first byte arrived.
   Duration ended{};
-  int http_version = 0;  // 10, 11, 20.
+  int http_version = 0;  // 10, 11 or 20 for HTTP/1.0, 1.1 or 2.
   std::optional<TlsState> tls;
   std::optional<PeerCertificate> certificate;
   Headers trailers;  // Headers after the body.

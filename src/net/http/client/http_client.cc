@@ -94,12 +94,12 @@ Result<> check_headers(const Headers& headers) {
 std::string shown(Url url, bool is_redirected) {
   if (is_redirected && url.has_query) url.query = "...";
   const std::string text = url.redacted("***");
-  // If the scheme has been forgotten, the user is taken for it, and the password for a path.
+  // In a URL without a scheme, the user is parsed as the scheme and the password as the path.
   const size_t login_end = url.host.empty() ? text.rfind('@') : std::string::npos;
   return login_end == std::string::npos ? text : "***" + text.substr(login_end);
 }
 
-// Go names the URL as long as it waits for the head.
+// As in Go, an error names the URL only if the response's head hasn't arrived yet.
 std::unexpected<Error> hop_error(std::string_view method, std::string_view url,
                                  const AnswerReceiver& receiver, Error error) {
   if (receiver.has_head()) return std::unexpected(std::move(error));
@@ -110,7 +110,7 @@ std::unexpected<Error> hop_error(std::string_view method, std::string_view url,
 Result<> finish_hop(Result<> done, AnswerReceiver& receiver) {
   if (receiver.error()) return std::unexpected(*receiver.error());
   TRY(std::move(done));
-  // No client complains about a head that breaks off.
+  // None of the transports reports a truncated head as an error.
   if (!receiver.has_head())
     return fail("net/http: HTTP/1.x transport connection broken: unexpected EOF");
   return receiver.finish();
@@ -120,10 +120,10 @@ Result<> finish_hop(Result<> done, AnswerReceiver& receiver) {
 struct Chain {
   Request request;
   Url url;
-  std::optional<Url> first_url;  // If there was a redirect.
+  std::optional<Url> first_url;  // Set only after a redirect.
   std::string method;
   std::string_view body;
-  std::string authorization;  // The last hop has added this field.
+  std::string authorization;  // The Authorization header that the last hop added.
   int body_lost_at = 0;
   SteadyTime deadline = SteadyTime::max();
 
@@ -140,7 +140,7 @@ Result<> follow(Chain& chain, const Response& response) {
   const std::string location(response.headers.get("Location"));
   auto next = resolve_url(chain.url, location);
   if (!next) {
-    // Not the header itself, which may hold credentials.
+    // The error doesn't quote the header, which may hold credentials.
     return fail("failed to parse Location header", ErrorKind::invalid);
   }
   if (response.status <= 303) {
@@ -162,8 +162,8 @@ struct HttpClient::State {
   HttpClientOptions options;
   std::unique_ptr<Http1Client> http1;
   RepeatedRequests repeated;
-  AnyExecutor strand;  // Everything below is used on it.
-  // These three are replaced together when a certificate changes. Requests in progress keep theirs.
+  AnyExecutor strand;  // All members below are used only on this strand.
+  // `tls`, `multi` and `http2` are replaced if a certificate changes; requests keep the old ones.
   std::shared_ptr<const TlsClientContext> tls;
   std::shared_ptr<CurlMulti> multi;
   std::shared_ptr<Http2Client> http2;
@@ -171,13 +171,13 @@ struct HttpClient::State {
   FileCache files;
   std::unique_ptr<OAuth2TokenSource> tokens;
 
-  // These three make a whole request, redirects and all. `self` keeps the state alive.
+  // These functions run a whole request, including redirects. `self` keeps the state alive.
   static Task<Result<Response>> repeat(std::shared_ptr<State> self, Request request,
                                        std::shared_ptr<const Http1Request> sent, StopToken stop);
   static Task<Result<Response>> run_on_strand(std::shared_ptr<State> self, Request request,
                                               StopToken stop);
   static Task<Result<Response>> run(std::shared_ptr<State> self, Request request, StopToken stop);
-  // One request to one place.
+  // Sends one request without following redirects.
   Task<Result<>> hop(Chain* chain, AnswerReceiver* receiver, StopToken stop);
   bool has_credentials(const Chain& chain) const;
   void remember(const Chain& chain, Http1Request sent);
@@ -246,7 +246,7 @@ Result<> HttpClient::State::set_route(Exchange& exchange, const Chain& chain) {
   const std::string proxy = options.unix_socket.empty() ? choose_proxy(options.proxy, url) : "";
   if (!proxy.empty()) {
     TRY(exchange.proxy, parse_proxy(proxy));
-    // CONNECT is the only request that carries these.
+    // These headers are only sent with CONNECT, which is only used for https.
     if (url.scheme == "https") exchange.connect_headers = options.proxy.connect_headers;
   } else if (!chain.request.address.empty() && chain.is_at_first_host()) {
     exchange.address = chain.request.address;
@@ -291,16 +291,15 @@ Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& 
   }
   TRY(check_headers(exchange->headers));
   TRY(set_route(*exchange, chain));
-  exchange->timeout = chain.time_left();  // Getting a token may have taken some.
+  exchange->timeout = chain.time_left();  // Getting a token may have used up some time.
   return exchange;
 }
 
-// By itself if the server speaks HTTP/2, or if the request is one for the HTTP/1 client; otherwise
-// through libcurl.
+// Uses our own HTTP/2 or HTTP/1 client if one of them can send the request, and libcurl otherwise.
 Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Exchange> exchange,
                                           StopToken stop) {
   const std::string& host = chain->url.host;
-  const std::shared_ptr<CurlMulti> curl = multi;  // It goes with the exchange's certificates.
+  const std::shared_ptr<CurlMulti> curl = multi;  // This handle has the exchange's certificates.
   if (may_use_http2(*exchange, chain->url)) {
     if (!http2) http2 = Http2Client::create(strand, options.keep_alive);
     const std::shared_ptr<Http2Client> client = http2;
@@ -417,7 +416,7 @@ Task<Result<Response>> HttpClient::State::run_on_strand(std::shared_ptr<State> s
   co_return response;
 }
 
-// Sends the same bytes as last time. That needs nothing of the client's strand, so it stays on the
+// Sends the same bytes as last time. This doesn't need the client's strand, so it runs on the
 // caller's.
 Task<Result<Response>> HttpClient::State::repeat(std::shared_ptr<State> self, Request request,
                                                  std::shared_ptr<const Http1Request> sent,
@@ -433,7 +432,7 @@ Task<Result<Response>> HttpClient::State::repeat(std::shared_ptr<State> self, Re
     co_return hop_error(request.method, shown(url, false), receiver, std::move(done).error());
   }
   if (!receiver.is_redirect()) co_return response;
-  // The server has begun to redirect. It is asked once more, in the way that can follow it.
+  // The server now redirects, so the request is sent again by the code that follows redirects.
   if (request.timeout > Duration::zero())
     request.timeout = std::max<Duration>(request.timeout - (real_clock().steady() - begin), 1ns);
   co_return co_await run_on_strand(self, std::move(request), std::move(stop));

@@ -25,7 +25,7 @@ struct Response {
   std::string status_line;  // "404 Not Found", as the server spelled it.
   int http_major = 1;
   Headers headers;
-  std::string body;        // Decoded. Empty when the request says where the body goes.
+  std::string body;        // The decoded body; empty if the request sends it elsewhere.
   uint64_t wire_size = 0;  // The size of the body as it came, before decoding.
   // The status of a redirect after which the request went on as GET, without its body; 0 if there
   // was none.
@@ -36,24 +36,24 @@ struct Response {
 
 // This decides how the client treats compressed bodies.
 enum class Decoding : unsigned char {
-  none,       // Says nothing about compression and hands on what comes.
+  none,       // Asks for no compression, and decodes nothing.
   gzip,       // Asks for gzip and decodes it, like Go's client.
-  gzip_zstd,  // Accepts both.
-  // Asks for gzip and decodes what says just that; then even an empty body is broken.
+  gzip_zstd,  // Accepts gzip and zstd.
+  // Asks for gzip and decodes only the exact encoding "gzip"; an empty body then fails too.
   gzip_strict,
 };
 
 struct Request {
   std::string method = "GET";
   std::string url;
-  std::string address;  // To connect to in place of the URL's host; empty: it is looked up.
+  std::string address;  // If set, the address to connect to instead of the URL's host.
   Headers headers;
   std::string_view body;   // Borrowed until fetch() has returned.
-  Duration timeout = 30s;  // For everything, from the token to the last byte; 0: none.
+  Duration timeout = 30s;  // Covers all from the OAuth2 token to the last byte; 0: no limit.
   // Limits the decoded response; a larger one fails (full). 0 means no limit with on_body, and
   // otherwise 512 MiB.
   size_t body_size_max = 256 << 20;
-  // A larger response is cut instead. See expect_receipt().
+  // Truncates a response beyond `body_size_max` instead of failing. See expect_receipt().
   bool cuts_body = false;
   Decoding decoding = Decoding::gzip;
   // A success may hold errors too, so the request's credentials are hidden in any answer.

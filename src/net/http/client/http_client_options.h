@@ -14,7 +14,7 @@ namespace alloy::net {
 
 enum class TlsVersion : unsigned char { unspecified, tls10, tls11, tls12, tls13 };
 
-// Each of the three is given as text or as a file; files are read again when they change.
+// CA, certificate and key are each text or a file; files are read again when they change.
 struct TlsClientOptions {
   std::string ca_pem;
   std::string ca_file;
@@ -22,11 +22,11 @@ struct TlsClientOptions {
   std::string cert_file;
   std::string key_pem;
   std::string key_file;
-  std::string server_name;  // For SNI and verification in place of the URL's host.
+  std::string server_name;  // Replaces the URL's host in SNI and verification.
   bool insecure_skip_verify = false;
   TlsVersion min_version = TlsVersion::unspecified;  // Unspecified: TLS 1.2.
   TlsVersion max_version = TlsVersion::unspecified;  // Unspecified: the newest.
-  // The system's CA certificates are trusted if no others are given, and with this in any case.
+  // Trusts the system's CA certificates even if others are given, not only if there are none.
   bool includes_system_ca_certificates = false;
   std::vector<std::string> cipher_suites;      // Go's names; empty: the library's choice.
   std::vector<std::string> curve_preferences;  // CurveP256, CurveP384, CurveP521, X25519.
@@ -44,8 +44,8 @@ struct KeepAliveOptions {
 
 struct ProxyOptions {
   std::string url;                // Empty: no proxy.
-  std::string no_proxy;           // Hosts, domains, addresses and networks that go past it.
-  bool from_environment = false;  // HTTP_PROXY, HTTPS_PROXY, NO_PROXY in place of the above.
+  std::string no_proxy;           // Hosts, domains, addresses and networks that bypass the proxy.
+  bool from_environment = false;  // Use HTTP_PROXY, HTTPS_PROXY and NO_PROXY instead.
   Headers connect_headers;        // Sent with CONNECT only.
 };
 
@@ -76,7 +76,7 @@ struct OAuth2 {
 };
 
 struct HttpClientOptions {
-  // At most one of these three.
+  // At most one of `basic_auth`, `authorization` and `oauth2` may be set.
   std::optional<BasicAuth> basic_auth;
   std::optional<Authorization> authorization;
   std::optional<OAuth2> oauth2;
@@ -87,13 +87,13 @@ struct HttpClientOptions {
   bool checks_tls_at_once = false;
   ProxyOptions proxy;
   bool follow_redirects = true;
-  bool enable_http2 = true;            // Applies if TLS negotiates it.
-  bool http2_prior_knowledge = false;  // HTTP/2 on plain connections, without asking.
+  bool enable_http2 = true;            // HTTP/2 is used only if TLS negotiates it.
+  bool http2_prior_knowledge = false;  // Use HTTP/2 on plain connections, unnegotiated.
   KeepAliveOptions keep_alive;
   // Connect to this socket of the machine, whatever host the URL names.
   std::string unix_socket;
   Headers headers;         // Sent with every request, before those of the request itself.
-  std::string user_agent;  // Unless the request brings its own.
+  std::string user_agent;  // Used unless the request has its own User-Agent.
 
   // Hosts ("alloy.internal:12345") that are answered in-process by calling a handler.
   std::map<std::string, Handler> in_memory;

@@ -22,7 +22,7 @@ class ReceiverWriter final : public BodyWriter {
   AnswerReceiver& receiver_;
 };
 
-// The whole answer, head and body. The receiver outlives it: answer_in_memory() waits.
+// Feeds the handler's response to the receiver, which answer_in_memory() keeps alive.
 Task<Result<>> answer(Handler handler, ServerRequest request, AnswerReceiver* receiver) {
   const ServerResponse response = co_await handler(std::move(request));
   if (!receiver->receive_head(response.status, response.headers)) co_return Result<>{};
@@ -48,7 +48,7 @@ Task<Result<>> answer_in_memory(AnyExecutor executor, Handler handler,
   request.query = url.query;
   request.host = url.host;
   request.headers = exchange->headers;
-  request.headers.remove("Accept-Encoding");  // Compressing would only cost.
+  request.headers.remove("Accept-Encoding");  // Compression is useless in-process.
   request.body = make_body(std::string(exchange->body));
 
   const auto source = std::make_shared<StopSource>();

@@ -1,4 +1,4 @@
-// Collects the body of a check. A hundred checks may run at once, each with a download.
+// Collects the response body of a probe. A hundred probes may be downloading at once.
 #pragma once
 
 #include <string>

@@ -16,7 +16,7 @@ namespace {
 
 constexpr size_t answer_size_max = 1 << 20;
 
-// The fields of an answer, whichever way it is spelled.
+// The fields of a token response, whether it is JSON or form-encoded.
 struct Answer {
   std::string access_token;
   std::string token_type;
@@ -65,7 +65,7 @@ Result<Answer> answer_from_json(std::string_view body) {
   if (!object["expires_in"].get(seconds)) {
     answer.expires_in = static_cast<int64_t>(std::clamp(seconds, 0.0, 1e10));
   } else {
-    answer.expires_in = to_number(text("expires_in"));  // Some send it as a text.
+    answer.expires_in = to_number(text("expires_in"));  // Some servers send a string.
   }
   return answer;
 }

@@ -28,20 +28,20 @@ Result<OAuth2Token> parse_token_answer(int status, std::string_view status_line,
                                        std::string_view content_type, std::string_view body,
                                        SteadyTime now);
 
-// The parameters of a question to a token endpoint.
+// The form parameters of a request to a token endpoint.
 using TokenForm = std::multimap<std::string, std::string>;
 
 // Settings that only some users of tokens need.
 struct OAuth2Details {
   // A token is not used in its last moments: it might expire on the way.
   Duration expiry_margin = 10s;
-  std::string client_id_file;  // Counts more than the id.
-  // Makes the whole question, in place of one for client credentials.
+  std::string client_id_file;  // Takes precedence over the configured client id.
+  // If set, builds the whole token request instead of the client credentials grant.
   std::function<Result<TokenForm>()> make_form;
-  TokenForm parameters;  // Further ones, for those that have several values.
+  TokenForm parameters;  // Extra form parameters; a name may have several values.
 };
 
-// All calls on one strand.
+// All methods must be called on one strand.
 class OAuth2TokenSource {
  public:
   OAuth2TokenSource(AnyExecutor executor, OAuth2 options, std::string user_agent,

@@ -14,11 +14,11 @@
 
 namespace alloy::net {
 
-// From any thread.
+// This class is thread-safe.
 class RepeatedRequests {
  public:
-  // Tells whether it is a plain GET whose caller keeps a buffer for the answers, and so will ask
-  // again.
+  // Tells whether a request is a plain GET whose caller keeps a response buffer, which shows that
+  // it will be repeated.
   static bool may_be_repeated(const Request& request);
 
   // Returns what was sent last for the same URL and fields, or null.
@@ -38,7 +38,7 @@ class RepeatedRequests {
   std::unordered_map<std::string, Known> by_url_ GUARDED_BY(mutex_);
   // Most requests have the same fields, and share them.
   std::shared_ptr<const Headers> last_headers_ GUARDED_BY(mutex_);
-  // With so many URLs, those that nobody asks for any more are removed.
+  // When this many URLs are stored, those that are no longer requested are removed.
   size_t clean_at_ GUARDED_BY(mutex_) = 0;
 };
 

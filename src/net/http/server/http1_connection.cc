@@ -25,7 +25,7 @@ bool allows_body(int status) { return status >= 200 && status != 204 && status !
 
 }  // namespace
 
-// Reads through to the connection as long as its request is the current one.
+// Reads a request's body from the connection, as long as that request is the current one.
 class Http1Connection::Body final : public BodyReader, public PeerWatch {
  public:
   explicit Body(std::shared_ptr<Http1Connection> connection)
@@ -190,7 +190,7 @@ Task<std::optional<Http1Head>> Http1Connection::read_head() {
       co_await refuse(400, Rejection::malformed, "not an HTTP request");
       co_return std::nullopt;
     }
-    // Between requests a client may be silent for long; once it has begun it must come to an end.
+    // A client may be idle for long between requests, but must finish a head soon after starting.
     const bool was_empty = buffered().empty();
     is_idle_ = was_empty && request_number_ > 0;
     if (is_idle_ && is_draining_) co_return std::nullopt;
@@ -275,7 +275,7 @@ Task<Http1Connection::Next> Http1Connection::serve(Http1Head head) {
   const std::string path = request.path;
 
   ServerResponse response = co_await call_handler(context_, std::move(request));
-  // A streamed answer may be made from the body as it comes; otherwise the body's time is over.
+  // A streamed response may still read the request's body. Otherwise the rest is discarded.
   const bool is_read = response.stream || discard_buffered_body();
   const bool keep_alive =
       head_.keep_alive && context_->options.keeps_connections && !is_draining_ && is_read;
@@ -392,7 +392,7 @@ std::unexpected<Error> Http1Connection::body_error(Error error) {
   return std::unexpected(std::move(error));
 }
 
-// Tells a client that waits for it to go ahead.
+// Sends "100 Continue" if the client waits for it.
 Task<Result<>> Http1Connection::begin_body() {
   if (body_failed_) co_return fail("unexpected EOF");
   if (head_.expects_continue && !std::exchange(sent_continue_, true) && buffered().empty()) {
@@ -440,7 +440,7 @@ Task<Result<std::string>> Http1Connection::read_whole_body(size_t size_max) {
   if (!head_.is_chunked && left > buffered().size() + read_size) {
     CO_TRY(co_await begin_body());
     size_t filled = buffered().size();
-    // Nobody pays for zeros that are overwritten at once.
+    // Grow without filling in zeros, which would be overwritten at once.
     const auto grow = [&all](uint64_t size) {
       all.resize_and_overwrite(size, [size](char*, size_t) { return size; });
     };

@@ -52,7 +52,7 @@ class Http1Connection : public std::enable_shared_from_this<Http1Connection> {
   bool is_draining_ = false;
   bool was_refused_ = false;
 
-  // About the current request.
+  // These members describe the current request.
   uint64_t request_number_ = 0;
   Http1Head head_;
   MemoryAllowance::Share head_share_;

@@ -22,7 +22,7 @@ struct Http1Head {
 
   // The length of the body.
   bool is_chunked = false;
-  std::optional<uint64_t> content_length;  // Neither: no body.
+  std::optional<uint64_t> content_length;  // If unset and not chunked, there is no body.
   bool keep_alive = true;
   bool expects_continue = false;
 };

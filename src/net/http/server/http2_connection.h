@@ -29,7 +29,7 @@ class Http2Connection final : public http2::Session, public Http2Stream::Connect
   struct Served final : http2::Stream {
     ServerRequest request;  // The head as it comes in, field by field.
     std::shared_ptr<Http2Stream> shared;
-    std::shared_ptr<ServerContext> context;  // It has the allowance of the share.
+    std::shared_ptr<ServerContext> context;  // Owns the allowance that `head_share` uses.
     MemoryAllowance::Share head_share;
     std::optional<ServerContext::HeadRefusal> head_refusal;
     SteadyTime reset_at = SteadyTime::max();

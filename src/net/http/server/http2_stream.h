@@ -20,9 +20,9 @@ class Http2Stream : public std::enable_shared_from_this<Http2Stream> {
   // The interface to the connection. It is called from the handler's strand.
   struct Connection {
     virtual ~Connection() = default;
-    // The handler has taken this much: the peer may send as much again.
+    // Reports that the handler has read `size` bytes, so the peer may send as many more.
     virtual void post_consumed(int32_t stream_id, size_t size) = 0;
-    // These send a piece of the answer's body, and its end.
+    // post_piece() sends a piece of the response's body, and post_end() ends it.
     virtual void post_piece(int32_t stream_id, std::string piece) = 0;
     virtual void post_end(int32_t stream_id, End end, Headers trailers) = 0;
   };
@@ -43,12 +43,12 @@ class Http2Stream : public std::enable_shared_from_this<Http2Stream> {
   Received receive(std::string_view piece);
   void receive_trailer(std::string name, std::string value);
   void receive_end();
-  // The stream is no more; readers and writers fail.
+  // Closes the stream, so that its readers and writers fail.
   void close(std::string reason);
-  // This much of the answer has gone out.
+  // Reports that `size` bytes of the response have been sent.
   void sent(size_t size);
 
-  // --- The handler's side. It will read no more data.
+  // --- The handler's side. abandon_body() says that it will read no more data.
   void abandon_body();
   void set_read_timeout(Duration timeout);
   Task<Result<std::string>> read();

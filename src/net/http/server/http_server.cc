@@ -35,7 +35,7 @@ auto closing(const std::shared_ptr<Transport>& transport, AnyExecutor strand) {
   };
 }
 
-// Returns all that decides which clients are let in.
+// Returns the TLS settings that decide which clients are accepted.
 auto client_rules_of(const TlsContext* context) {
   const TlsServerOptions tls = context != nullptr ? context->options() : TlsServerOptions();
   return std::tuple(context != nullptr, tls.client_auth, tls.client_ca_pem, tls.client_ca_file);
@@ -56,8 +56,8 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
   tcp::acceptor acceptor;
   tcp::endpoint endpoint;
   FreshTls tls{context->options.logger};
-  Current<StopSource> admitted;  // It ends the connections that the present rules have let in.
-  StopSource silence_over;       // It ends the connections that have sent nothing.
+  Current<StopSource> admitted;  // Ends the connections accepted under the current TLS rules.
+  StopSource silence_over;       // Ends the connections that have sent nothing.
 
   void take(tcp::socket socket, TaskGroup& group);
   static Task<> serve(std::shared_ptr<State> self, tcp::socket socket, TaskGroup* group);

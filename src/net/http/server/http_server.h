@@ -22,11 +22,11 @@ namespace alloy::net {
 // The reasons for refusing a connection or request.
 enum class Rejection : unsigned char {
   too_many_connections,
-  tls_handshake,    // Including plain HTTP sent to a TLS port.
+  tls_handshake,    // This includes plain HTTP sent to a TLS port.
   malformed,        // Not HTTP, or HTTP that could be read in two ways.
-  head_too_large,   // 431
-  body_too_large,   // 413
-  head_timeout,     // 408
+  head_too_large,   // Answered with status 431.
+  body_too_large,   // Answered with status 413.
+  head_timeout,     // Answered with status 408.
   body_timeout,     // The body stopped flowing.
   write_timeout,    // The peer takes nothing of the answer.
   too_many_resets,  // HTTP/2 streams opened and cancelled over and over.
@@ -60,18 +60,18 @@ struct RequestRecord {
 struct HttpServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
   std::optional<TlsServerOptions> tls;
-  Logger logger = {};  // It hears of files of certificates that can't be read again.
+  Logger logger = {};  // Logs certificate files that fail to reload.
   unsigned connections_max = 10'000;
   unsigned streams_max = 250;        // HTTP/2 requests side by side on one connection.
   size_t head_bytes_max = 64 << 10;  // Request line and headers.
   // The maximum size of a request's body as it is sent; 0 means no limit.
   uint64_t body_bytes_max = 256 << 20;
   Duration head_timeout = 30s;    // From the first byte of a request to the end of its head.
-  Duration body_timeout = 30s;    // Without a single byte while the handler waits for one.
-  Duration write_timeout = 30s;   // Without the peer taking a byte of what is to be sent.
-  Duration idle_timeout = 5min;   // Between requests.
-  bool keeps_connections = true;  // For more than one request, with HTTP/1.1.
-  Duration drain_timeout = 5s;    // For requests in progress when asked to stop.
+  Duration body_timeout = 30s;    // How long a handler waits for the next byte of a body.
+  Duration write_timeout = 30s;   // How long a peer may accept no byte of a response.
+  Duration idle_timeout = 5min;   // How long a connection may be idle between requests.
+  bool keeps_connections = true;  // Whether HTTP/1.1 connections serve several requests.
+  Duration drain_timeout = 5s;    // How long requests in progress may take after a stop.
 
   // Hooks, called on a connection's strand; they must not block.
   std::function<void(Rejection, std::string_view remote_address, std::string_view detail)>
@@ -100,8 +100,8 @@ class HttpServer {
   // Answers a request in-process, past any socket, through the same handler.
   Task<ServerResponse> dispatch(ServerRequest request);
 
-  // From now on new connections use these (none: plain). Fails without changing anything when the
-  // certificates can't be read. From any thread.
+  // Sets the TLS options for new connections; none means plain HTTP. Fails without changing
+  // anything if the certificates can't be read. Thread-safe.
   Result<> set_tls(std::optional<TlsServerOptions> tls);
 
   const HttpServerStats& stats() const;

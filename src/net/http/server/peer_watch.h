@@ -6,7 +6,7 @@
 
 namespace alloy::net {
 
-// The body of a request of HTTP/1 is also this.
+// The body reader of an HTTP/1 request also implements this interface.
 class PeerWatch {
  public:
   virtual ~PeerWatch() = default;

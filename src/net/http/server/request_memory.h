@@ -1,4 +1,4 @@
-// The memory that a server has promised to one request. It is asked for before it is taken.
+// The memory that a server reserves for one request, before it is allocated.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class RequestMemory {
   // Asks for what a request of this size needs in all, which may be less than before. An error of
   // the kind `full` is final; after any other, the sender should try again later.
   virtual Result<> reserve(uint64_t request_bytes) = 0;
-  // The same for a request of which only a part has arrived.
+  // How much of a request has arrived. expect() is like reserve() for an incomplete request.
   struct Progress {
     uint64_t arrived_bytes = 0;
     uint64_t announced_bytes = 0;

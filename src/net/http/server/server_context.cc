@@ -76,7 +76,7 @@ void compress(ServerResponse& response, const std::string& accepted) {
 constexpr size_t answer_piece_bytes = 256 << 10;
 
 struct ChargedAnswer {
-  std::shared_ptr<ServerContext> context;  // It outlives the share.
+  std::shared_ptr<ServerContext> context;  // Keeps the allowance of `share` alive.
   MemoryAllowance::Share share;
   std::string body;
   decltype(ServerResponse::stream) stream;
@@ -179,7 +179,7 @@ ServerResponse charge_answer(std::shared_ptr<ServerContext> context, ServerRespo
   if (size <= answer_piece_bytes) return response;
   const auto answer = std::make_shared<ChargedAnswer>();
   answer->context = std::move(context);
-  // A pair of scrapers and a person are served at once, whatever the size of the page.
+  // Three clients (two scrapers and a person) can be served at once, whatever the page's size.
   const uint64_t share_max = ServerContext::unread_bytes_max() / 3;
   if (!answer->share.resize(answer->context->unread, std::min(size, share_max))) {
     ServerResponse refusal = text_response(503, "too many large answers wait for their clients");

@@ -17,8 +17,8 @@ struct ServerContext {
   HttpServerOptions options;
   Handler handler;
   HttpServerStats stats;
-  StopSource drain;  // No more requests; finish those in progress.
-  StopSource abort;  // Give up on everything.
+  StopSource drain;  // Refuses new requests and finishes those in progress.
+  StopSource abort;  // Aborts all requests and connections.
   // Large answers that wait for their clients share this much memory.
   static uint64_t unread_bytes_max();
   MemoryAllowance unread{unread_bytes_max()};

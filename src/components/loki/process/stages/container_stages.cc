@@ -109,7 +109,7 @@ class CriStage final : public JoiningStage {
     if (!parsed->is_partial && joiner().find(key) == nullptr) return pass(line, run);
     if (parsed->is_partial) make_room(run);
     Joiner::Group& group = joiner().open(key);
-    // Everything but the text is the last part's.
+    // The joined line takes everything but its text from the last part.
     set_head(group, line, run);
     const std::string_view text = truncated(line.text, group.bytes());
     // A part that is cut off whole has nothing to wait for.
@@ -243,7 +243,7 @@ class SplitJsonStage final : public Stage {
       try {
         pass_element((*elements)[i], later, line, run);
       } catch (const MemoryCeiling::Reached&) {
-        run.too_costly += later;  // Whoever has set the ceiling counts this one.
+        run.too_costly += later;  // The ceiling's owner counts the current element.
         throw;
       }
     }

@@ -33,7 +33,7 @@ class DropStage final : public Stage {
  private:
   void process(Line& line, Run& run) override {
     if (!is_dropped(line, run)) return pass(line, run);
-    // Shown from the first dropped line on.
+    // The counter only appears once a line has been dropped.
     if (counter_ == nullptr) counter_ = &dropped_lines(metrics_, reason_);
     drop(*counter_, reason_);
   }
@@ -62,7 +62,7 @@ class DropStage final : public Stage {
     return expression_ ? expression_->matches(text) : text == arguments_.value;
   }
 
-  // Looks at the sources that exist, joined.
+  // Matches against the joined values of the sources that exist.
   bool is_text_dropped(const Line& line, Run& run) const {
     if (sources_.size() == 1) {
       const ExtractedValue& value = line.extracted[sources_[0]];

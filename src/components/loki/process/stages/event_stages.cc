@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view line_end = "\r\n";
 
-// With everything that label names can't have replaced by underscores.
+// Replaces characters that label names can't have by underscores.
 std::string sanitized(std::string_view name) {
   return name.empty() ? "_" : exposition::escape_name(name, exposition::NameOf::label);
 }
@@ -25,7 +25,7 @@ std::string without(std::string_view text, std::string_view removed) {
   return out;
 }
 
-// Sets a value, or another of that name with _extracted behind it.
+// Sets an extracted value. If the name is taken and can't be overwritten, it adds "_extracted".
 void set(Line& line, Scratch& scratch, std::string name, std::string_view value, bool overwrites) {
   if (!overwrites && line.extracted.find(name) != nullptr) name += "_extracted";
   line.extracted.set(scratch.keep(name), ExtractedValue::text(scratch.keep(value)));

@@ -12,7 +12,7 @@ struct CustomLookup {
   JmesPath path;
 };
 
-// The member of a member, and so on.
+// Returns the nested member at this path, or null.
 const JsonValue* inner(const JsonValue& record, std::initializer_list<std::string_view> path) {
   const JsonValue* value = &record;
   for (const std::string_view name : path) {
@@ -111,7 +111,7 @@ class GeoipStage final : public Stage {
     const JsonValue* subdivisions = record.find("subdivisions");
     if (subdivisions == nullptr || !subdivisions->is_array()) return;
     if (subdivisions->as_array().empty()) return;
-    // The last one is the smallest.
+    // The last subdivision is the smallest.
     const JsonValue& smallest = subdivisions->as_array().back();
     set_text(line, "geoip_subdivision_name", inner(smallest, {"names", "en"}));
     set_text(line, "geoip_subdivision_code", inner(smallest, {"iso_code"}));

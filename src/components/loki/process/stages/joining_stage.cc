@@ -24,7 +24,8 @@ JoiningStage::PartSource JoiningStage::source_of(const Line& line, const Run& ru
           {run.series_uid, this}};
 }
 
-// If the rest of a line passed on its own, the next run would join its beginning to another line.
+// Parts of one line keep one key even if the file's labels change. Otherwise the rest would pass
+// alone, and the next run would join the beginning to another line.
 uint64_t JoiningStage::key_of(const Line& line, const Run& run) {
   const uint64_t key = line.labels.hash();
   if (joiner_.find(key) != nullptr) return key;
@@ -32,7 +33,8 @@ uint64_t JoiningStage::key_of(const Line& line, const Run& run) {
   if (part.log == nullptr) return key;
   for (const auto& [former, group] : joiner_.groups()) {
     const PartSource& first = group.head.first_part;
-    // Labels that differ for no such reason come from the text, and tell its writers apart.
+    // If the source's labels and the stage are unchanged, different labels come from the line's
+    // text, and tell its writers apart.
     if (first.log == part.log && first.stream == part.stream && first.labels != part.labels)
       return former;
   }

@@ -13,7 +13,7 @@ class JoiningStage : public Stage {
   std::optional<SteadyTime> deadline() const final { return joiner_.deadline(); }
   std::optional<Duration> wait_min() const final { return joiner_.flush_interval(); }
   void flush(SteadyTime now, Run& run) final;
-  // It consists of the name and the selectors of the `match` stages around it.
+  // Identifies the stage by its name and the selectors of the `match` stages around it.
   std::string_view place() const { return place_; }
   void await_successor() { joiner_.await_successor(); }
   void take_over(JoiningStage& former) { joiner_.take_over(former.joiner_); }
@@ -22,11 +22,11 @@ class JoiningStage : public Stage {
   // Says where a part has come from, and what has made its labels.
   struct PartSource {
     std::shared_ptr<const void> log;
-    uint64_t stream = 0;  // It is a hash of the label `stream` and the way to this stage.
+    uint64_t stream = 0;  // A hash of the label `stream` and the path to this stage.
     std::pair<uint64_t, const Stage*> labels = {};
   };
   struct Head {
-    std::unique_ptr<HeldLine> line;  // It gives the joined line everything but its text.
+    std::unique_ptr<HeldLine> line;  // The joined line takes all but its text from this line.
     PartSource first_part;
   };
   // The key is the hash of the labels.

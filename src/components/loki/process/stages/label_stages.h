@@ -20,10 +20,10 @@ constexpr auto enum_names(SourceType) {
                     EnumName{SourceType::extracted, "extracted"}};
 }
 std::string enum_error(SourceType, std::string_view text);
-// The spelling; empty for none.
+// Returns the source type's name, or an empty text if it is unset.
 std::string_view name_of(SourceType type);
 
-// Names to values that may be missing.
+// Maps names to optional values.
 using OptionalTexts = std::map<std::string, std::optional<std::string>>;
 
 struct LabelsArguments {

@@ -82,7 +82,8 @@ class DroppingLimitStage final : public Stage {
     drop(*counter_, drop_reason);
   }
 
-  // The values that were seen last: those of the present generation and of the one before.
+  // Returns a label value's bucket. Only the present and the previous generation of values are
+  // kept.
   TokenBucket& bucket_of(std::string_view value) {
     const size_t key = std::hash<std::string_view>()(value);
     if (const auto found = present_.find(key); found != present_.end()) return found->second;
@@ -91,7 +92,7 @@ class DroppingLimitStage final : public Stage {
         before != earlier_.end() ? before->second : TokenBucket(arguments_.rate, arguments_.burst);
     if (static_cast<int64_t>(present_.size()) >= arguments_.max_distinct_labels) {
       earlier_ = std::exchange(present_, {});
-      // Their counters go with them.
+      // The drop counters of the old generation are removed too.
       for (const std::string& counted : counted_) {
         metrics_.remove("loki_process_dropped_lines_by_label_total",
                         {{"label_name", arguments_.by_label_name}, {"label_value", counted}});
@@ -121,7 +122,7 @@ class WaitingLimitStage final : public Stage {
   std::optional<SteadyTime> deadline() const override {
     return held_.empty() ? std::nullopt : std::optional(next_);
   }
-  // Each time it passes while other lines wait, somebody looks.
+  // While lines wait, the deadline is checked again each time that this interval passes.
   std::optional<Duration> wait_min() const override { return std::chrono::milliseconds(20); }
 
   void flush(SteadyTime now, Run& run) override {
@@ -152,7 +153,7 @@ class WaitingLimitStage final : public Stage {
     if (held_.empty()) next_ = bucket_.next(now);
     std::vector<DeliveryPointer> holds;
     hold_line(run.delivery, {.parts = run.origin.parts}, holds);
-    // If an allocation fails, no line may be left without a time.
+    // The time is added first, so that a failed allocation leaves no line without one.
     arrivals_.resize(held_.size() + 1, now);
     held_.emplace_back(line, Delivery::join(std::move(holds)), run);
   }

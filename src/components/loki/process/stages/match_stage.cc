@@ -55,7 +55,7 @@ class MatchKeepStage final : public Stage {
   }
 
  private:
-  // Follows the inner stages.
+  // Receives the lines that come out of the inner stages.
   class End final : public Stage {
    public:
     explicit End(MatchKeepStage& owner) : Stage("end"), owner_(owner) {}

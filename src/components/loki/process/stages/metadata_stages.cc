@@ -72,7 +72,7 @@ class StructuredMetadataStage final : public Stage {
 
   const std::vector<MetadataAssignment> assignments_;
   const std::optional<SearchExpression> expression_;
-  // These two belong to the current line.
+  // These two members are state for the current line.
   NamedList<Label> metadata_;
   bool has_found_ = false;
 };

@@ -58,7 +58,7 @@ size_t kept_bytes(const CustomMetrics::Series& series) {
          text_bytes(series.labels) + series.counts.size() * sizeof(uint64_t);
 }
 
-// One line of a series on the page.
+// One sample line of a series on the metrics page.
 struct ShownValue {
   std::string_view suffix;
   std::string_view bound;
@@ -123,7 +123,7 @@ struct CustomMetrics::State {
         own_page(services.find<OwnPageRoom>()),
         added{{"component_id", global_id}, {"component_path", "/"}} {}
 
-  // Returns null if the page has no room for it.
+  // Returns null if the metrics page has no room for a new series.
   Series* find_or_add(Metric& metric, const LineLabels& labels, int64_t now) REQUIRES(mutex) {
     const uint64_t key = labels.hash();
     if (const auto found = metric.series.find(key); found != metric.series.end())
@@ -133,7 +133,7 @@ struct CustomMetrics::State {
     series.counts.resize(is_histogram ? metric.bounds.size() + 1 : 0);
     const size_t lines = is_histogram ? series.counts.size() + 2 : 1;
     series.share = PageRoom::share_of(metric.name, series.labels, lines);
-    // A scrape keeps the lines, and asks for as much again.
+    // A scrape keeps the page's lines, and reserves as much memory again.
     const size_t line_bytes = metric.name.size() + text_bytes(series.labels) + text_bytes(added);
     series.own_page_bytes = kept_bytes(series) + 2 * lines * line_bytes;
     if (!take_room(series)) {
@@ -177,7 +177,7 @@ struct CustomMetrics::State {
   Mutex mutex;
   std::list<Metric> metrics GUARDED_BY(mutex);
   PageRoom room GUARDED_BY(mutex);
-  OwnPageRoom* const own_page;  // It is null without a program.
+  OwnPageRoom* const own_page;  // Null if the component runs without a program.
   const MetricLabels added;  // The runtime adds labels of these names and this size to each line.
   size_t shown_bytes GUARDED_BY(mutex) = 0;
   int64_t swept_at GUARDED_BY(mutex) = 0;
@@ -246,7 +246,7 @@ struct MetricPlan {
   std::string name;
   std::shared_ptr<CustomMetrics::Metric> metric;
   NameId source;
-  std::string wanted;  // Empty: any value.
+  std::string wanted;  // If it is empty, any value matches.
   Action action = Action::increase;
   bool matches_all = false;
   bool counts_bytes = false;
@@ -304,7 +304,7 @@ class MetricsStage final : public Stage {
 
   const std::vector<MetricPlan> plans_;
   CustomMetrics& metrics_;
-  std::optional<ExtractedValue> unusable_;  // It is a value of the present line.
+  std::optional<ExtractedValue> unusable_;  // An unusable value of the current line.
 };
 
 Action action_of(std::string_view action) {

@@ -37,7 +37,7 @@ struct CommonMetricArguments {
         optional<&CommonMetricArguments::value>("value",
                                                 "Only counts lines with this extracted value."));
   }
-  // The source is shown as the name where it isn't given.
+  // If `source` isn't given, it is set to the metric's name.
   Result<> check();
 };
 
@@ -112,7 +112,7 @@ class CustomMetrics {
   struct Series {
     MetricLabels labels;
     PageRoom::Share share;
-    size_t own_page_bytes = 0;  // This much is taken of the OwnPageRoom.
+    size_t own_page_bytes = 0;  // The bytes reserved in the OwnPageRoom.
     double value = 0;           // The sum, for histograms.
     std::vector<uint64_t> counts;
     int64_t changed_at = 0;
@@ -123,7 +123,7 @@ class CustomMetrics {
     MetricType type = MetricType::counter;
     std::vector<double> bounds;
     int64_t idle_seconds_max = 0;
-    std::vector<std::string> bound_texts = {};  // add() makes one for each bucket.
+    std::vector<std::string> bound_texts = {};  // add() formats each bucket's bound.
     std::map<uint64_t, Series> series = {};     // The key is the hash of the labels.
   };
   enum class Change : unsigned char { add, set, observe };

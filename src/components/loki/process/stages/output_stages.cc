@@ -21,7 +21,7 @@ class DecolorizeStage final : public Stage {
 
  private:
   void process(Line& line, Run& run) override {
-    // Most lines have none.
+    // Most lines have no escape sequence, and need no search.
     if (line.text.contains('\x1b') || line.text.contains('\x9b')) {
       line.text = run.scratch.keep(expression_.replace_all(line.text, "", true));
     }

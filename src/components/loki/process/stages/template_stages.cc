@@ -55,8 +55,8 @@ class LineData final : public go_template::Data {
   std::optional<std::string_view> entry_;
 };
 
-// Lines of another form make templates fail all day. A limit is news, since it may leave a secret
-// unmasked.
+// Templates often fail on lines of another format, which is only logged at debug level. Hitting a
+// limit is a warning, since it may leave a secret unmasked.
 void log_template_failure(const Logger& logger, const Error& error) {
   logger.log(error.kind() == ErrorKind::full ? LogLevel::warn : LogLevel::debug,
              "failed to execute template on extracted value", {{"err", error}});
@@ -77,7 +77,7 @@ class TemplateStage final : public Stage {
     data.set_entry(line.text);
     data.set_value(run.read(line.extracted[source_]));
     text_.clear();
-    // One that fails leaves what was there.
+    // A template that fails leaves the value unchanged.
     if (const auto made = template_.execute(data, text_, allowance_); !made) {
       log_template_failure(logger_, made.error());
       note_unmatched(line);
@@ -165,7 +165,7 @@ class ReplaceStage final : public Stage {
         if (!is_fine) log_template_failure(logger_, executed.error());
         // A sender mustn't get a secret past the mask by making its line costly.
         if (!is_fine && executed.error().kind() == ErrorKind::full) run.budget.spend_line();
-        // Groups inside of groups that were replaced stay out.
+        // Groups nested in an already replaced group are skipped.
         if (copied <= group.data()) {
           result.append(copied, group.data());
           result += made;

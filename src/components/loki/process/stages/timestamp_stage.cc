@@ -71,7 +71,7 @@ class Format {
     for (const std::string_view name : named) {
       if (name != format) continue;
       layout_.emplace(named_time_layout(name));
-      zone_ = nullptr;  // Formats with names are of UTC, if they don't say otherwise.
+      zone_ = nullptr;  // Named formats use UTC unless the text has a zone.
       return;
     }
     layout_.emplace(format);
@@ -99,13 +99,13 @@ class Format {
   }
 
  private:
-  // Logs tell of what was: the year of a time without one is the latest that makes it no later than
-  // now, but for clocks that are ahead.
+  // A time without a year gets the latest year that doesn't put it in the future, with some
+  // allowance for clocks that are ahead.
   std::optional<int64_t> with_year(const ParsedTime& time) const {
     if (time.year != 0) return std::nullopt;
     const int64_t now = clock_.wall().time_since_epoch() / std::chrono::seconds(1);
     const CivilDate today = civil_from_days(floor_divide(now, 86400));
-    // In the zone of the text, as it was read in the year 0.
+    // The time was parsed as in the year 0, so find the zone offset that was used for that.
     const TimeZone* zone = zone_ != nullptr ? zone_.get() : TimeZone::utc().get();
     int64_t offset = 0;
     if (time.zone == ParsedTime::Zone::offset) offset = time.offset;
@@ -129,7 +129,7 @@ class Format {
   }
 
   std::string name_;
-  TimeZonePointer zone_;  // Null: UTC, and abbreviations are the machine's.
+  TimeZonePointer zone_;  // Null means UTC, with the machine's zone abbreviations.
   Clock& clock_;
   std::optional<TimeLayout> layout_;
   bool has_year_ = true;
@@ -209,7 +209,7 @@ class TimestampStage final : public Stage {
   const bool fudges_duplicates_;
   std::unordered_map<uint64_t, LastTime> present_;
   std::unordered_map<uint64_t, LastTime> earlier_;
-  // The stream of the line before; 0: its labels were changed.
+  // The id of the previous line's stream, or 0 if its labels were changed.
   uint64_t last_uid_ = 0;
   LastTime* last_used_ = nullptr;
 };

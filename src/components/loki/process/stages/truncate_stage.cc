@@ -101,7 +101,7 @@ class TruncateStage final : public Stage {
   const std::vector<TruncateRule> rules_;
   MetricRegistry& metrics_;
   const NameId truncated_;
-  std::set<std::string, std::less<>> cut_;  // Belongs to the current line.
+  std::set<std::string, std::less<>> cut_;  // The kinds of parts cut in the current line.
 };
 
 }  // namespace

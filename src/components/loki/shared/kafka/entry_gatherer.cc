@@ -109,7 +109,7 @@ void EntryGatherer::end(const Partition& partition) {
   if (std::erase(delivering_, partition) > 0 && delivering_.empty()) attempt_.request_stop();
 }
 
-// The next owner of a partition reads its waiting lines again, so they must not also leave here.
+// Lines of a revoked partition aren't sent, since its next owner reads them again.
 Task<Result<>> EntryGatherer::deliver(StopToken stop) {
   const auto batch = std::exchange(batch_, std::make_shared<Batch>());
   delivering_.clear();

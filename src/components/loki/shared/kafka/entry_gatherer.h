@@ -32,7 +32,7 @@ class EntryGatherer final : public Gatherer {
   const std::shared_ptr<const SourceSettings> settings_;
   SeriesStore& store_;
   Counter& dropped_;
-  std::map<Partition, LabelSet> labels_;  // Finished; empty: its messages are dropped.
+  std::map<Partition, LabelSet> labels_;  // Final labels; an empty set drops the messages.
   std::shared_ptr<Batch> batch_ = std::make_shared<Batch>();
   // The present attempt to deliver is stopped once all its partitions are given back.
   std::vector<Partition> delivering_;

@@ -34,7 +34,7 @@ class MessageReader {
                         LogBatchBuilder& entries) = 0;
 };
 
-// One entry, the value as it is.
+// Makes one entry per message, with the unchanged value as its line.
 class PlainReader final : public MessageReader {
  public:
   Result<> read(const Message& message, const MessageContext& context,
@@ -48,17 +48,17 @@ struct SourceSettings {
   std::map<std::string, std::string> labels;
   RelabelRulesPointer rules;
   bool use_incoming_timestamp = false;
-  GetToken get_token;  // For OAUTHBEARER; may be null.
+  GetToken get_token;  // The token source for OAUTHBEARER, which may be null.
   std::shared_ptr<MessageReader> reader = std::make_shared<PlainReader>();
 };
 
-// For a component, on its strand.
+// A component uses this class on its own strand.
 class Source {
  public:
   explicit Source(const Options& options);
   ~Source();
 
-  // Refuses topics that can't be.
+  // Fails if a topic is invalid.
   Result<> update(SourceSettings settings, std::vector<LogsReceiverPointer> forward_to);
   Task<> run(StopToken stop);
 

@@ -39,7 +39,7 @@ AnswerGap find_gap(const LateAnswer& answer, const ContainerRuns& runs) {
   }
   if (const auto position_ns = answer.position_ns; position_ns && started_ns) {
     if (is_after(*position_ns, ended_ns, rounding)) return none;
-    // A run that began after the position can't have that line.
+    // A run that began after the position can't contain the last line that was read.
     if (runs.restart_count == 0 || is_after(*position_ns, started_ns, rounding) ||
         (!is_previous && is_after(*position_ns, runs.previous_ended_ns, rounding)))
       return rotated;

@@ -7,17 +7,17 @@
 
 namespace alloy::loki {
 
-// An answer that lacks the line that was read last, if there is one.
+// Describes a log response that lacks the last line that was read, if any was read.
 struct LateAnswer {
   std::optional<int64_t> position_ns;
-  int64_t first_ns = 0;      // It is `no_line_ns` if the answer is empty.
-  bool is_previous = false;  // It is about the previous run.
+  int64_t first_ns = 0;      // The first line's time, or `no_line_ns` if the answer is empty.
+  bool is_previous = false;  // The answer is for the container's previous run.
   bool follows_end = false;  // An earlier answer about this run has ended properly.
-  int64_t asked_ns = 0;      // This is by our clock.
+  int64_t asked_ns = 0;      // The time of the request, by this machine's clock.
 };
 
-// With `unseen_start`, the run has either been silent before the answer's first line, or a file
-// is gone: its first one, or one behind an answer that ended properly. The API doesn't show which.
+// `unseen_start` means that the run was silent before the answer's first line, or that a file is
+// gone: its first, or one after an answer that ended properly. The API doesn't show which.
 enum class AnswerGap : unsigned char { none, rotated, unseen_start };
 AnswerGap find_gap(const LateAnswer& answer, const ContainerRuns& runs);
 

@@ -12,11 +12,11 @@ constexpr Duration silence_timeout_min = 1s;
 constexpr Duration silence_timeout_max = 10min;
 constexpr double silence_timeout_growth = 4;
 constexpr double silence_timeout_jitter = 0.2;
-// Where each rotation ends in silence, the timeout returns to a multiple of the log's usual pause.
+// If each rotation silences the answer, the timeout returns to a multiple of the log's usual pause.
 constexpr Duration usual_timeout_min = 6s;
 constexpr int usual_pauses = 3;
 constexpr int usual_weight = 16;
-// A line may be on its way for so much longer than the probe that has seen it.
+// A line may arrive this much later than the probe that has seen it.
 constexpr Duration line_delay_max = 250ms;
 constexpr Duration probe_timeout = 10s;
 
@@ -102,14 +102,14 @@ void FollowerWatch::end_wait(size_t new_bytes) {
         (std::max(usual_pauses * wait, usual_timeout_min) - silence_timeout_) / usual_weight;
 }
 
-// A skipped file leaves a pause between two times. A pause that the reader has waited through, with
-// an answer that has caught up before, is the container's own.
+// A skipped file shows as a gap between two timestamps. The gap is harmless if the reader has
+// waited through it with an answer that had caught up: the container was just silent.
 std::optional<int64_t> FollowerWatch::find_suspect(std::span<const PodLogLine> lines) {
   std::optional<int64_t> suspect_ns;
   latest_ns_ = std::max(latest_ns_, reader_.first_ns().value_or(0));
   if (!has_caught_up_) waited_ = {};
   for (const PodLogLine& line : lines) {
-    if (line.timestamp_ns > reader_.position().last_ns) continue;  // It has no time of its own.
+    if (line.timestamp_ns > reader_.position().last_ns) continue;  // Skip an untimed line.
     const int64_t former_ns = std::exchange(latest_ns_, std::max(latest_ns_, line.timestamp_ns));
     const Duration unseen = Duration(latest_ns_ - former_ns) - std::exchange(waited_, {});
     if (!suspect_ns && unseen >= file_life_min) suspect_ns = latest_ns_;

@@ -21,7 +21,7 @@ enum class FileLine : unsigned char { first, last };
 Task<std::optional<int64_t>> fetch_line_time(kubernetes::ApiClient* client, std::string log_path,
                                              FileLine line, StopToken stop);
 
-// It serves one answer, on the strand of its reader.
+// A watch serves one log response, on the strand of its reader.
 class FollowerWatch {
  public:
   struct Server {
@@ -34,9 +34,9 @@ class FollowerWatch {
 
   // Probes the log while the answer is silent, ever more seldom.
   Task<> run(StopToken stop);
-  // It asks to stop when only a new request gets further lines.
+  // The token is stopped when only a new request can get further lines.
   StopToken stuck() const { return stuck_.get_token(); }
-  // If the answer is stuck at the end of a file, the next file is the current one until then.
+  // If the answer is stuck at a file's end, returns until when the next file is the current one.
   std::optional<SteadyTime> next_file_until() const { return next_file_until_; }
 
   // Only the time in which the reader waits for the server is silence.
@@ -54,16 +54,16 @@ class FollowerWatch {
   const Server server_;
   const SteadyTime began_ = clock_.steady();
   SteadyTime next_check_ = began_ + file_life_min;
-  Backoff failed_checks_{1min, 10min};  // A check that hangs holds up the following lines.
+  Backoff failed_checks_{1min, 10min};  // Checks back off, since a hanging one delays later lines.
   int64_t latest_ns_ = reader_.position().last_ns;
   std::optional<SteadyTime> waits_since_;
   Duration waited_{};  // The reader has waited for so long since the latest line.
-  // A silence of this length is probed. At first, the kubelet may still search for the position.
+  // The log is probed after this much silence. At first, the kubelet may still be seeking.
   Duration silence_timeout_ = 8s;
   uint64_t bytes_ = 0;
   bool is_within_line_ = false;
   bool has_caught_up_ = false;        // The answer has been at the end of the current file.
-  std::optional<int64_t> probed_ns_;  // The file ended with this time earlier in this silence.
+  std::optional<int64_t> probed_ns_;  // The file's last time at an earlier probe in this silence.
   std::optional<SteadyTime> next_file_until_;
   StopSource first_bytes_;
   StopSource stuck_;

@@ -66,7 +66,7 @@ size_t PodLogReader::read(std::string_view text, Part part, int64_t now_ns,
     const bool is_last_text = end == std::string_view::npos || end + 1 == text.size();
     if (is_last_text && !continues_ && text.size() - begin <= line_bytes_max &&
         !time_of_line(text.substr(begin))) {
-      // It is a line of the container only if something follows it.
+      // A last text without a time is a server error, unless more data follows it.
       if (part != Part::last) break;
       server_error_ = trim(text.substr(begin));
       return text.size();
@@ -98,18 +98,18 @@ void PodLogReader::add(std::string_view line, int64_t now_ns, std::vector<PodLog
     position_.open_bytes = continues_ ? std::max(known, line_bytes_) : 0;
   }
   line.remove_prefix(std::min(known - begin, line.size()));
-  // Nothing is left of a line whose text has gone on in pieces.
+  // A line whose text was already passed on in pieces leaves no empty entry.
   if (!line.empty() && (line != "\n" || known == time_bytes_)) lines.push_back({*line_ns_, line});
 }
 
-// Decides whether the line goes on, and moves the position to it.
+// Decides whether the line is passed on, and moves the position to it.
 void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
   line_bytes_ = time_bytes_ = 0;
   const std::optional<int64_t> time = time_of_line(line);
   const bool is_first = !std::exchange(has_begun_, true);
   line_ns_.reset();
   if (!time) {
-    // The kubelet sends the later parts of a line that began before the requested time without one.
+    // If a line began before the requested time, the kubelet sends its rest without a timestamp.
     const bool is_known = replayed_until_ && (is_first || replayed_until_->lines_at_last > 0);
     // Only the server's times move the position.
     if (!is_known) line_ns_ = now_ns;
@@ -153,7 +153,7 @@ void PodLogReader::note_file_start(std::string_view line, int64_t time_ns) {
     replayed_until_ = position_;
 }
 
-// The place of a line in the log says whether it has gone on before. Its time alone doesn't.
+// A line's place in the log, not only its time, says whether it was already passed on.
 PodLogReader::Known PodLogReader::replay(int64_t time_ns) {
   PodLogPosition& left = *replayed_until_;
   if (position_.lines_at_last == 0)

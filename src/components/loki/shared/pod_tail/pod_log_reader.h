@@ -18,7 +18,7 @@ inline constexpr int64_t disorder_max_ns = 1'000'000'000;
 
 // Two rotations are further apart than this: containerLogMonitorInterval is at least three seconds.
 inline constexpr Duration file_life_min = 2500ms;
-// This is the time of the first and the last line of an empty file.
+// This value stands for the time of the first and the last line of an empty file.
 inline constexpr int64_t no_line_ns = INT64_MAX;
 
 // Up to where a log has been handed on: the latest time, and how many lines with just that time
@@ -26,8 +26,8 @@ inline constexpr int64_t no_line_ns = INT64_MAX;
 struct PodLogPosition {
   int64_t last_ns = 0;
   uint64_t lines_at_last = 0;
-  size_t open_bytes = 0;     // The last line had only so many, and no newline.
-  uint64_t older_lines = 0;  // So many lines with older times followed those with the latest.
+  size_t open_bytes = 0;     // The length of the last line if it had no newline yet.
+  uint64_t older_lines = 0;  // The number of older lines that followed the latest ones.
 
   bool operator==(const PodLogPosition&) const = default;
 };
@@ -38,7 +38,7 @@ std::optional<PodLogPosition> parse_exact_position(std::string_view text);
 
 struct PodLogLine {
   int64_t timestamp_ns = 0;
-  std::string_view text;  // With its line break.
+  std::string_view text;  // The text includes its line break.
 };
 
 class PodLogReader {
@@ -48,13 +48,14 @@ class PodLogReader {
     if (from.last_ns != 0) replayed_until_ = from;
   }
 
-  // Tells whether more data follows. With `overdue` it does, but an open line has waited enough.
+  // Says whether more data follows. With `overdue` it does, but an unfinished line must be passed
+  // on.
   enum class Part : unsigned char { more_to_come, overdue, last };
   // Adds the lines of `text`, which is borrowed; returns how many bytes of it are used up. The rest
   // comes again in front of the next part. `now_ns` is the time of lines that have none.
   size_t read(std::string_view text, Part part, int64_t now_ns, std::vector<PodLogLine>& lines);
 
-  // After the lines that were read.
+  // Returns the position after the lines that were read.
   const PodLogPosition& position() const { return position_; }
   // Returns the first time in the answer.
   std::optional<int64_t> first_ns() const { return first_ns_; }
@@ -74,12 +75,12 @@ class PodLogReader {
   Known replay(int64_t time_ns);
 
   PodLogPosition position_;
-  const bool is_whole_log_;  // Other answers may begin within a line.
-  // While the server repeats what went on before; its counts are what is still to be skipped.
+  const bool is_whole_log_;  // If false, the answer may begin within a line.
+  // Set while the server repeats lines already passed on. Its counts say what is left to skip.
   std::optional<PodLogPosition> replayed_until_;
-  bool continues_ = false;  // The line that comes is the rest of one that went on in pieces.
-  size_t line_bytes_ = 0;   // So much of that line has been read,
-  size_t time_bytes_ = 0;   // and so much of it is the time.
+  bool continues_ = false;  // The next text is the rest of a line passed on in pieces.
+  size_t line_bytes_ = 0;   // The bytes read of the current line.
+  size_t time_bytes_ = 0;   // The bytes of the current line's timestamp.
   uint64_t dropped_ = 0;
   bool has_gap_ = false;
   std::optional<int64_t> first_ns_;

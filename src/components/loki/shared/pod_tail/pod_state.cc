@@ -25,7 +25,7 @@ struct ContainerStatus {
   int64_t exit_code;
   std::optional<int64_t> finished_ns;
   int64_t restart_count;
-  std::string_view waiting_reason;  // The document owns it.
+  std::string_view waiting_reason;  // It points into the JSON document.
   std::optional<int64_t> started_ns;
   std::optional<int64_t> previous_started_ns;
   std::optional<int64_t> previous_ended_ns;
@@ -100,7 +100,7 @@ bool has_job_ended(JsonNode pod, const ContainerStatus& status, WallTime now) {
 
 std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
                                                  std::string_view container) {
-  // These last until somebody mends the pod, which may take months.
+  // These waiting reasons last until somebody fixes the pod, which may take months.
   constexpr std::string_view stuck[] = {"InvalidImageName", "ErrImageNeverPull", "ImagePullBackOff",
                                         "CreateContainerConfigError"};
   const auto document = JsonDocument::parse(pod_json);

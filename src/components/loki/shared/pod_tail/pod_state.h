@@ -18,12 +18,12 @@ Result<bool> has_container_ended(std::string_view pod_json, std::string_view con
 // The runs of a container.
 struct ContainerRuns {
   int64_t restart_count = 0;
-  bool is_about_to_run = false;                      // It may begin to write at any moment.
+  bool is_about_to_run = false;  // The container may begin to log at any moment.
   std::optional<int64_t> started_ns = std::nullopt;  // The current run began in this second.
   std::optional<int64_t> ended_ns = std::nullopt;
   std::optional<int64_t> previous_started_ns = std::nullopt;
   std::optional<int64_t> previous_ended_ns = std::nullopt;
-  bool has_stopped = false;  // Its latest run has ended, so that log is complete.
+  bool has_stopped = false;  // The latest run has ended, so its log is complete.
   // While it waits for a restart, the kubelet serves its latest run as the previous one too.
   int64_t previous_run = -1;
   bool has_status = false;

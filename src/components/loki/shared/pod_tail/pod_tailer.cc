@@ -25,7 +25,7 @@ constexpr Duration start_pause_max = 1500ms;
 // later. So a new container is asked for more often, for a while.
 constexpr Duration first_run_pause_max = 300ms;
 constexpr Duration first_run_wait = 30s;
-// One that ends earlier, without a line, is repeated ever more seldom.
+// A connection that ends sooner than this without a line is retried with growing pauses.
 constexpr Duration connection_lasts = 10s;
 constexpr size_t error_bytes_max = size_t{256} << 10;
 constexpr Duration open_line_wait = 60s;
@@ -54,8 +54,8 @@ struct PodTailer::Answer {
   WallTime asked;
   bool is_next_file;  // The last answer was stuck, and no file can have come in between.
   bool has_begun = false;
-  std::optional<bool> is_of_later_run = std::nullopt;  // Its first time decides that.
-  std::string rest = {};                               // This line is still open.
+  std::optional<bool> is_of_later_run = std::nullopt;  // The answer's first timestamp decides.
+  std::string rest = {};                               // The unfinished last line.
 };
 
 PodTailer::PodTailer(const PodTailEnvironment& environment, PodTailSettings settings,
@@ -178,7 +178,7 @@ Task<> PodTailer::catch_up(StopToken stop) {
   const int64_t current = runs_->restart_count;
   const int64_t previous = runs_->previous_run;
   if (progress_ && progress_->run == current) co_return;
-  // The count may begin anew with the node.
+  // The restart count may be reset when the node restarts.
   if (current <= (progress_ ? progress_->run : 0)) co_return set_progress({.run = current});
   // A position that doesn't name its run is no evidence of a loss.
   const RunProgress from = progress_.value_or(RunProgress{previous, position_.has_value()});
@@ -189,7 +189,7 @@ Task<> PodTailer::catch_up(StopToken stop) {
     environment_.gaps("restarted").add(static_cast<double>(missed));
     logger_.warn("the logs of some runs of the container are out of reach", {{"runs", missed}});
   }
-  // The end of a held line's wait would break the next answer off.
+  // Extend the held line's deadline, which would otherwise cut off the next answer.
   if (held_) due_ = environment_.clock.steady() + open_line_wait;
   // The current run waits meanwhile, since it would move the position past these lines.
   auto read = co_await tail(Run::previous, stop);
@@ -216,7 +216,7 @@ Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   if (!pod) co_return pod.error().kind() == ErrorKind::not_found ? Name::free : Name::ours;
   if (is_another_pod(*pod, target_.uid)) co_return Name::taken;
   const auto runs = read_container_runs(*pod, target_.container);
-  // Pauses that went on growing over silent runs would outlast the log of a later one.
+  // A restart resets the backoff, or long pauses could miss the whole log of a later run.
   has_worked_ |= runs && runs_ && runs->restart_count != runs_->restart_count;
   if (runs) runs_ = runs;
   if (runs_ && runs_->started_ns) run_started_ns_ = *runs_->started_ns;
@@ -245,7 +245,7 @@ std::string PodTailer::log_url(Run run) const {
   return url + "&timestamps=true";
 }
 
-// One connection, to its end. Its end is no error, nor is that of its lifetime.
+// Reads one connection to its end. Neither its closing nor the end of its lifetime is an error.
 Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   const auto stream = StreamRoom::make_stream();
   net::Request request{.url = log_url(run), .timeout = connection_lifetime, .body_size_max = 0};
@@ -283,7 +283,7 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   if (answer.is_of_later_run == true) co_return result;
   is_answer_final_ = (status == 200 && !is_cut_) || status == 400 || status == 404;
   if (status == 200 && progress_ && runs_) {
-    // An error text alone says nothing about the run, and one that has stopped gets no more lines.
+    // An error text alone says nothing about the run, and a stopped run gets no more lines.
     if (!is_cut_ && !stop.stop_requested() && (result || position_ != former))
       set_progress({.run = progress_->run, .is_whole = true});
     if (is_cut_ && run == Run::current && !runs_->has_stopped)
@@ -333,7 +333,7 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Answer* answer, StopTo
       !answer->watch.find_suspect(std::array{PodLogLine{held_->timestamp_ns, held_->text}}))
     next_line_ns_ = held_->timestamp_ns;
   if (!is_cut_ && reader.server_error().empty()) note_beginning(*answer, no_line_ns);
-  // Only the answer about a run that was over ends with the log. Others may end with an error text.
+  // The held line is only complete if the run was over. Otherwise it may end with an error text.
   if (!is_cut_ && (answer->run == Run::previous || !runs_ || runs_->has_stopped))
     co_await let_go(stop);
   if (!is_cut_ && !reader.server_error().empty()) co_return fail(reader.server_error());
@@ -355,7 +355,7 @@ Task<Result<>> PodTailer::hand_on(Answer* answer, PodLogReader::Part part, StopT
   if (!batch->lines.empty()) {
     // The server no longer has the line that is held.
     if (held_ && held_->timestamp_ns != batch->lines.front().timestamp_ns) co_await let_go(stop);
-    // Further lines of a run that was read whole are the next run's, if the status says it is over.
+    // More lines mean that the run wasn't read whole, unless the status says that it is over.
     if (progress_ && runs_ && !runs_->has_stopped) set_progress({.run = progress_->run});
     const auto suspect_ns = answer->watch.find_suspect(batch->lines);
     CO_TRY(co_await deliver(batch, reader->position(), stop));

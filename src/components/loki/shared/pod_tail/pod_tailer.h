@@ -26,7 +26,7 @@
 
 namespace alloy::loki {
 
-// State that the tailers of a component share. It outlives them.
+// State that a component's tailers share, and that outlives them.
 struct PodTailEnvironment {
   SeriesStore& store;
   std::shared_ptr<Forwarder> forwarder;
@@ -58,14 +58,14 @@ class PodTailer {
  public:
   struct Status {
     std::string last_error;
-    WallTime last_entry{};  // Or when the last error was.
+    WallTime last_entry{};  // The time of the last entry or error.
   };
 
   // Finds out where to begin. Nobody has read a pod that was created after `unread_since_ns`.
   PodTailer(const PodTailEnvironment& environment, PodTailSettings settings, PodTarget target,
             SteadyTime wanted_since, std::optional<int64_t> unread_since_ns);
 
-  // Until asked to stop, or the container has ended. On a strand.
+  // Runs on a strand until it is asked to stop or the container has ended.
   Task<> run(StopToken stop);
   // The container is no target any more. If it has stopped, its log is read to the end, since
   // discovery may be faster than the receivers. From any thread.
@@ -73,7 +73,7 @@ class PodTailer {
 
   const PodTarget& target() const { return target_; }
   const outgoing::ReaderRoute& route() const { return route_; }
-  // From any thread.
+  // Any thread may call this.
   Status status() const;
   // Returns when the latest run that it knows began, or 0. From any thread.
   int64_t run_started_ns() const { return run_started_ns_; }
@@ -83,7 +83,7 @@ class PodTailer {
  private:
   struct Batch;
   struct Answer;
-  // What an answer had of its last line. The next answer is expected to bring the whole line.
+  // The unfinished last line of an answer. The next answer is expected to bring the whole line.
   struct HeldLine {
     int64_t timestamp_ns = 0;
     std::string text;
@@ -133,13 +133,13 @@ class PodTailer {
   const PositionKey key_;
   const SeriesRef labels_;
   const SteadyTime began_;
-  const SteadyTime wanted_since_;  // This is earlier if it has waited for memory.
+  const SteadyTime wanted_since_;  // This precedes `began_` after a wait for memory.
   const Logger logger_;
   const std::optional<int64_t> unread_since_ns_;
   std::atomic<int64_t> run_started_ns_ = 0;
   outgoing::ReaderRoute route_{environment_.forwarder->route()};
-  std::optional<PodLogPosition> position_;  // None: from the beginning.
-  std::optional<ContainerRuns> runs_;       // This is from the last look at the pod.
+  std::optional<PodLogPosition> position_;  // If unset, the log is read from its beginning.
+  std::optional<ContainerRuns> runs_;       // The runs, as of the last fetch of the pod.
   std::optional<RunProgress> progress_;
   std::optional<EarlyLine> early_line_;
   bool expects_position_ = false;  // The previous run should have the line that was read last.
@@ -147,12 +147,12 @@ class PodTailer {
   bool has_worked_ = false;
   bool is_answer_final_ = false;               // The last request would get the same answer again.
   std::optional<int64_t> counted_at_ns_;       // A gap behind this position has been counted.
-  std::optional<SteadyTime> next_file_until_;  // This is from the watch of the last answer.
+  std::optional<SteadyTime> next_file_until_;  // Copied from the last FollowerWatch.
   bool is_cut_ = true;  // The end of the log that was read last hasn't been seen.
   std::optional<HeldLine> held_;
   // An open line with this time has followed the position, so a file that begins with it is no gap.
   std::optional<int64_t> next_line_ns_;
-  std::optional<SteadyTime> due_;  // An open line waits until then, over all connections.
+  std::optional<SteadyTime> due_;  // The deadline of an unfinished line, across connections.
   Event left_;
   StopSource finishing_;  // The container has stopped and is no target, so one request is left.
 

@@ -69,7 +69,7 @@ Task<bool> PodTailer::is_of_later_run(std::string first_time, StopToken stop) {
   const auto first_ns = kubernetes::parse_time(first_time);
   if (!runs_ || !first_ns || (position_ && *first_ns <= position_->last_ns)) co_return false;
   const auto pod = co_await fetch_pod(std::move(stop));
-  // No request follows the last one.
+  // A finishing tailer keeps this answer, since it makes no further request.
   if (!pod || is_another_pod(*pod, target_.uid) || finishing_.stop_requested()) co_return false;
   const auto runs = read_container_runs(*pod, target_.container);
   const bool is_later =

@@ -168,7 +168,7 @@ Task<> PodTailers::reconcile(StopToken stop) {
     tasks_.spawn(learn_version(settings_, asking_.get_token()));
   }
   const WantedPods wanted = wanted_;
-  wanted_.pending.reset();  // The copy lasts until the readers match.
+  wanted_.pending.reset();  // `wanted` keeps the targets pending until the readers match.
   std::map<Key, const PodTarget*> by_key;
   for (const PodTarget& target : wanted.own) by_key.emplace(target.position_key(), &target);
 
@@ -231,8 +231,8 @@ Task<> PodTailers::look_again(StopToken stop) {
   while (co_await environment_.clock.sleep(gone_interval, stop) == Wake::elapsed) changed_.notify();
 }
 
-// Stops those whose containers get another reader, and waits for their end, because two readers
-// must never write the same position. `paths` are those that other nodes read.
+// Stops the tailers whose containers get another reader, and waits for them, because two readers
+// must never write the same position. `paths` are the positions that other nodes read.
 Task<> PodTailers::end_unwanted(std::map<Key, const PodTarget*> wanted, std::set<std::string> paths,
                                 bool restarts_all) {
   for (const auto& [key, target] : wanted) paths.insert(key.path);
@@ -267,7 +267,8 @@ void PodTailers::start(const PodTarget& target, SteadyTime wanted_since, StopTok
   tasks_.spawn(follow(place.get(), std::move(stop)));
 }
 
-// Answers once per container. Other nodes of a cluster may have been reading during the stop.
+// Returns a time only once per container, and none in a cluster, where other nodes may have read
+// it.
 std::optional<int64_t> PodTailers::take_unread_since(const PodTarget& target,
                                                      SteadyTime wanted_since) {
   if (!first_target_at_) first_target_at_ = wanted_since;
@@ -285,7 +286,7 @@ bool PodTailers::has_namesake(const PodTarget& target) const {
 // other uids. The kubelet never runs two static pods of one name, so later lines were this one's.
 Task<std::optional<StoredPosition>> PodTailers::take_over(PodTarget target, int64_t since_ns,
                                                           StopToken stop) {
-  // Their open requests outlive the mirror.
+  // Readers under former uids are stopped, since their requests outlive the mirror pod.
   for (std::vector<StopSource> readers;
        !(readers = find_former_readers(target, since_ns)).empty();) {
     for (StopSource& reader : readers) reader.request_stop();
@@ -371,7 +372,7 @@ Task<bool> PodTailers::try_to_finish(PodTarget target, StopToken stop) {
         {{"target", target.id()}});
   } else {
     start(target, environment_.clock.steady(), stop);
-    changed_.notify();  // It isn't wanted, so it is asked to finish.
+    changed_.notify();  // The next pass finds the tailer unwanted, and asks it to finish.
   }
   co_return true;
 }
@@ -398,7 +399,7 @@ Task<> PodTailers::follow(Running* running, StopToken stop) {
   if (frees_place) changed_.notify();
 }
 
-// Asks the server once it has shown a log; only old ones need more care.
+// Fetches the server's version once it has served a log. Only old versions need special care.
 Task<> PodTailers::learn_version(PodTailSettings settings, StopToken stop) {
   co_await settings.opened->wait(stop);
   while (!stop.stop_requested()) {

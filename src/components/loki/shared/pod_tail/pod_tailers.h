@@ -36,8 +36,8 @@ std::map<std::string, std::string> as_map(const LabelSet& labels);
 // The containers to read.
 struct WantedPods {
   std::vector<PodTarget> own;
-  // Paths of the positions of those that other nodes read now: they are kept, for when these
-  // containers come back to us.
+  // The position paths of containers that other nodes read now. They are kept in case these
+  // containers come back to this node.
   std::set<std::string> elsewhere;
   outgoing::PendingTargets pending = nullptr;
   bool has_peers = false;  // Other nodes may have read these containers.
@@ -48,9 +48,9 @@ class PodTailers {
   PodTailers(const Options& options, std::shared_ptr<Forwarder> forwarder, std::string metric);
   ~PodTailers();
 
-  // Both on the component's strand. The first must have been called before run().
+  // Call these on the component's strand. set_positions() must be called before run().
   void set_positions(std::shared_ptr<PositionsFile> positions);
-  // Takes effect at once for those that run, too.
+  // The change takes effect at once, also for running tailers.
   void update(std::shared_ptr<kubernetes::ApiClient> client, bool tail_from_end);
   void update(WantedPods wanted);
 
@@ -60,7 +60,7 @@ class PodTailers {
   // The health of the component, which the tailers report to.
   kubernetes::ApiHealth& health() { return health_; }
 
-  // Until asked to stop. On the component's strand.
+  // Runs on the component's strand until it is asked to stop.
   Task<> run(StopToken stop);
 
   // Returns the state of all wanted containers, including those whose log has been read completely.
@@ -87,7 +87,7 @@ class PodTailers {
   std::vector<StopSource> find_former_readers(const PodTarget& target, int64_t since_ns) const;
   void note_route();
   void forget(const Key& key);
-  // Only the strand removes any, so it may use them without the lock.
+  // Only the strand removes tailers, so it may use the result without the lock.
   std::map<Key, Running*> all_running() const;
   Task<> look_again(StopToken stop);
   Task<> follow(Running* running, StopToken stop);
@@ -104,11 +104,11 @@ class PodTailers {
   ContainerRoom room_;
   PodTailSettings settings_;
   std::shared_ptr<kubernetes::ApiClient> running_client_;  // The client of the running tailers.
-  StopSource asking_;                                      // For its version.
+  StopSource asking_;                                      // Cancels the version request.
   WantedPods wanted_;
   bool has_known_any_ = false;      // Discovery has found containers since the start.
   std::map<Key, SteadyTime> gone_;  // Positions that nobody wants, and since when.
-  TaskGroup tasks_;                 // Each on a strand of its own.
+  TaskGroup tasks_;                 // Each tailer runs on its own strand.
   Event changed_;
   Event ended_;
 

@@ -12,14 +12,14 @@
 namespace alloy::loki {
 
 struct PodTarget {
-  Target discovered;  // As it was found, before any processing.
+  Target discovered;  // The target as it was discovered, before any processing.
   LabelSet labels;    // The labels of its entries.
   std::string name_space;
   std::string pod;
   std::string container;
-  std::string uid;  // The pod's.
+  std::string uid;  // The uid of the pod.
 
-  // "namespace/pod:container"
+  // Returns "namespace/pod:container".
   std::string id() const;
   PositionKey position_key() const;
 

@@ -41,7 +41,7 @@ std::optional<StoredPosition> find_position(const PositionsFile& positions,
   int64_t microseconds = 0;
   std::from_chars(text->data(), text->data() + text->size(), microseconds);
   if (microseconds == 0) return std::nullopt;
-  // The exact one counts, unless another program has gone on since.
+  // The exact position is used, unless another program has read further since.
   const auto exact = parse_exact(positions.get(exact_key(found)).value_or(""));
   if (exact && exact->position.last_ns / nanoseconds_a_microsecond == microseconds) return exact;
   return StoredPosition{{.last_ns = microseconds * nanoseconds_a_microsecond}};

@@ -10,15 +10,15 @@ namespace alloy::loki {
 
 // All runs of the container before this one have been read, or counted as gaps.
 struct RunProgress {
-  int64_t run = 0;        // This is its restart count.
-  bool is_whole = false;  // Its end has been seen.
+  int64_t run = 0;        // The restart count of the current run.
+  bool is_whole = false;  // The run's log has been read to its end.
 
   bool operator==(const RunProgress&) const = default;
 };
 
 struct StoredPosition {
   PodLogPosition position;
-  std::optional<RunProgress> progress = std::nullopt;  // Earlier releases didn't store it.
+  std::optional<RunProgress> progress = std::nullopt;  // Earlier releases didn't store this.
 };
 
 // Also finds the position that the container has under other labels.

@@ -37,10 +37,10 @@ struct Arguments {
 };
 
 constexpr size_t message_bytes_default = 100 << 20;
-// For lines and JSON, which have no limit of their own.
+// The size limit for plain lines and JSON, which have no setting of their own.
 constexpr size_t text_bytes_max = 256 << 20;
 
-// Reads requests. One for each, so that several can be read at a time.
+// Reads requests. It keeps no state per request, so several can be read at a time.
 class Reader {
  public:
   Reader(SeriesStore& store, Clock& clock) : store_(store), clock_(clock) {}

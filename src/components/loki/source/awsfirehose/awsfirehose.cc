@@ -193,7 +193,7 @@ Task<HttpSourceResult> Reader::read(std::shared_ptr<Reader> self,
   co_return result;
 }
 
-// {"requestId":"r","timestamp":1700000000,"errorMessage":"why"}
+// Builds a response such as {"requestId":"r","timestamp":1700000000,"errorMessage":"why"}.
 net::ServerResponse answer(const net::ServerRequest& request, int status, const std::string& error,
                            int64_t seconds) {
   std::string body = R"({"requestId":)";

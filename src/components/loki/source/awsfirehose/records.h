@@ -15,11 +15,11 @@ namespace alloy::loki::source_awsfirehose {
 
 struct Request {
   int64_t timestamp_ms = 0;
-  std::vector<std::string> records;  // In base64.
+  std::vector<std::string> records;  // Each record is in base64.
 };
 Result<Request> parse_request(std::string_view body);
 
-// The names of Grafana Alloy, which metrics show as they are.
+// These names match Grafana Alloy's, and appear unchanged in metrics.
 enum class Origin : unsigned char { direct_put, cloudwatch_logs };
 std::string_view name_of(Origin origin);
 
@@ -27,9 +27,9 @@ struct Record {
   Origin origin = Origin::direct_put;
   std::string bytes;
 };
-// It is asked before so many more bytes are unpacked, and may refuse them.
+// This callback is asked before more bytes are decompressed, and may refuse them.
 using MakeRoom = std::function<Result<>(size_t bytes)>;
-// On failure the error's message is the reason to count.
+// On failure, the error's message is the reason under which the metrics count it.
 Result<Record> decode_record(std::string_view base64, const MakeRoom& make_room = {});
 
 struct CloudwatchLogs {
@@ -40,7 +40,7 @@ struct CloudwatchLogs {
   std::string owner;
   std::string log_group;
   std::string log_stream;
-  std::string matched_filters;  // Joined by commas.
+  std::string matched_filters;  // The filters' names, joined by commas.
   std::string message_type;
   std::vector<Event> events;
 };

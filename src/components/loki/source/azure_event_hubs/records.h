@@ -15,12 +15,12 @@ namespace alloy::loki::source_azure_event_hubs {
 // A record that has what Azure's schema of resource logs demands.
 struct ResourceLog {
   std::string category;
-  std::optional<int64_t> timestamp_ns;  // Nothing: it is no time.
+  std::optional<int64_t> timestamp_ns;  // Empty if the record's time is invalid.
 };
 
 struct Record {
-  std::string text;                // As it stands in the message.
-  std::optional<ResourceLog> log;  // Nothing: it is the customer's own.
+  std::string text;                // The record's unchanged text.
+  std::optional<ResourceLog> log;  // Empty for a custom record.
 };
 
 // The records of a message. Fails when it is not of that form.

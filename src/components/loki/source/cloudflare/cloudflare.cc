@@ -55,7 +55,7 @@ struct Arguments {
   }
 };
 
-// Logs are complete only after so long.
+// Cloudflare's logs are only complete after this delay.
 constexpr Duration delay = 1min;
 constexpr Duration save_interval = 1s;
 constexpr Duration pull_timeout = 10min;
@@ -113,7 +113,7 @@ class Cloudflare final : public AwaitingComponentWith<Arguments> {
   using TargetPointer = std::shared_ptr<const Target>;
 
   Task<> pull_windows(TargetPointer target, StopToken stop);
-  // A part of a window, and what has become of it.
+  // A part of a time window, with the result of pulling it.
   struct Part {
     Range range;
     PassedLines passed = {};
@@ -214,8 +214,8 @@ std::optional<WallTime> Cloudflare::position_of(const Target& target) const {
   const auto text = positions_->get(target.key);
   int64_t ns = 0;
   if (text) std::from_chars(text->data(), text->data() + text->size(), ns);
-  // The position depends on `pull_range` and `labels`, and this entry doesn't. It counts unless
-  // another program has gone on since.
+  // Unlike the position, this stored entry doesn't depend on `pull_range` and `labels`. It is used
+  // unless another program has advanced the position since.
   int64_t pulled_ns = 0;
   int64_t next_ns = 0;
   std::istringstream(positions_->get(key_of_pulled(target.arguments)).value_or("")) >> pulled_ns >>
@@ -234,11 +234,11 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
   constexpr int64_t workers_max = 256;
   if (target->arguments.workers > workers_max)
     logger().warn("workers is above its limit, which is used instead", {{"limit", workers_max}});
-  std::vector<Part> parts;  // Of the window that is being pulled, until all of them have worked.
+  std::vector<Part> parts;  // The current window's parts, kept until all have succeeded.
   while (!stop.stop_requested()) {
     const WallTime latest = clock().wall() - delay;
-    // Not before it is due, or what was pulled comes again. What is further ahead than that was
-    // stored while the clock was wrong.
+    // Pulling a window before it is due would repeat logs. A position more than one window ahead
+    // was stored while the clock was wrong.
     if (next && *next > latest && *next <= latest + length) {
       co_await clock().sleep(*next - latest, stop);
       continue;
@@ -282,7 +282,7 @@ Task<> Cloudflare::pull_windows(TargetPointer target, StopToken stop) {
   }
 }
 
-// Each worker has a part of the window. Those that have worked earlier aren't pulled again.
+// Each worker pulls a part of the window. Parts that have succeeded aren't pulled again.
 Task<Result<>> Cloudflare::pull_parts(TargetPointer target, std::vector<Part>* parts,
                                       StopToken stop) {
   TaskGroup workers(options().strand, TaskGroup::Strands::shared);

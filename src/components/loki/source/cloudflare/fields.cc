@@ -7,7 +7,7 @@
 namespace alloy::loki::source_cloudflare {
 namespace {
 
-// Each set has those before it too.
+// Each set of fields also includes the sets defined before it.
 constexpr std::array<std::string_view, 10> standard_fields = {"ClientIP",
                                                               "ClientRequestHost",
                                                               "ClientRequestMethod",

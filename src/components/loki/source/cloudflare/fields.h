@@ -18,7 +18,7 @@ constexpr auto enum_names(FieldsType) {
 }
 std::string enum_error(FieldsType, std::string_view text);
 
-// Sorted, each once.
+// Returns the names of the fields, sorted and without duplicates.
 std::vector<std::string> fields_of(FieldsType type, const std::vector<std::string>& additional);
 
 }  // namespace alloy::loki::source_cloudflare

@@ -13,13 +13,13 @@ namespace {
 
 constexpr Duration restart_interval = 5s;
 constexpr Duration poll_interval = 1s;
-constexpr int last_attempts_max = 12;  // They outlast a restart of the engine.
+constexpr int last_attempts_max = 12;  // These attempts outlast a restart of Docker.
 // The engine is expected to send what it has of an open line within this time.
 constexpr Duration backlog_time_max = 30s;
 constexpr Duration open_line_wait = 60s;
 constexpr size_t error_size_max = 64 << 10;
 
-// Removes what is known of a line with the time of the place. Returns false if that is all of it.
+// Strips the delivered text from a line at the position's time. Returns false if none is left.
 bool remove_counted(LogLine& line, OutputPlace& known) {
   if (known.count > 0) {
     if (!line.is_open) --known.count;
@@ -94,7 +94,7 @@ ContainerTail::ContainerTail(Environment environment, Logger logger,
       standard_error_(series_of("stderr", rules)),
       place_(environment_.places->get(container_id_)) {}
 
-// Without labels, if the rules drop the target, as Grafana Alloy does it.
+// If the rules drop the target, the series has no labels, as in Grafana Alloy.
 SeriesRef ContainerTail::series_of(std::string_view output,
                                    const RelabelRulesPointer& rules) const {
   LabelBuilder labels;
@@ -149,7 +149,7 @@ Task<> ContainerTail::run(std::shared_ptr<ContainerTail> self, StopToken stop) {
     count_gap(self->environment_.metrics, "removed");
     self->logger_.warn("the engine keeps failing, so the rest of a former target's log is left");
   }
-  // The container still runs, so its target may come back for the whole lines.
+  // The container still runs, so its target may return and complete the unfinished lines.
   if (self->answer_ && reading.stop_requested())
     co_await clock.sleep(self->due_ - clock.steady(), stop);
   if (!stop.stop_requested()) co_await self->let_go(stop);
@@ -188,7 +188,7 @@ void ContainerTail::begin_answer(LogStream::Form form) {
       answer_->held[i] = std::move(former->held[i]);
   answer_->log.set_latest_run(latest_run_);
   answer_->log.observe([this](int64_t time_ns, size_t bytes) {
-    // A run's last words may lack their line break, so lines of the next run can overtake them.
+    // A run's last line may lack its line break, so lines of the next run can overtake it.
     answer_->has_begun |= place_.may_be_latest(time_ns);
     if (check_) check_->note_record(time_ns, bytes);
   });
@@ -271,7 +271,7 @@ bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const
          lines.front().timestamp_ns > place_.latest().timestamp_ns;
 }
 
-// An answer that lacks lines must not leave its open lines, which would move the place.
+// A response with a gap drops its unfinished lines, which would advance the position.
 Result<> ContainerTail::ask_again(From from) {
   next_from_ = from;
   if (!answer_->has_held()) due_ = environment_.clock.steady() + open_line_wait;
@@ -294,7 +294,7 @@ std::string ContainerTail::logs_path(int64_t since_ns, std::optional<size_t> las
       container_id_, !is_polled_ && !last_records, since, tail);
 }
 
-// Once through the logs, until they end.
+// Reads the container's logs once, until they end.
 Task<Result<>> ContainerTail::follow(StopToken stop) {
   auto inspected = co_await engine_->get(fmt::format("/containers/{}/json", container_id_), stop);
   if (inspected) note_rotation(inspected->root()["HostConfig"]);
@@ -310,8 +310,8 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   latest_run_ = {std::string(state["StartedAt"].text()), &environment_.clock};
   CO_TRY(about->check());
   about.reset();  // A log is followed for days.
-  // One that has ended has nothing new to say since we have read to the end. The engine's clock and
-  // ours need not agree.
+  // A stopped container whose log was read to the end has no new lines. The engine's clock and ours
+  // need not agree.
   if (!is_alive && !finished.empty() && finished == end_read_) co_return Result<>();
   if (is_alive && is_leaving_) co_return Result<>();
   end_read_.clear();
@@ -345,7 +345,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
                                    bool is_alive, StopToken stop) {
   StreamRoom::Seat seat(environment_.room, *stream);
   std::string refusal;
-  std::optional<SteadyTime> backlog_end;  // It is set once this answer has begun.
+  std::optional<SteadyTime> backlog_end;  // Set once the response has begun.
   while (true) {
     if (!seat.keep(backlog_end ? answer_->log.open_bytes() : 0))
       CO_TRY(co_await hand_on_open(SteadyTime::max(), stop));
@@ -355,7 +355,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
     if (!next && (!backlog_end || next_from_)) co_return Result<>();
     if (!next) {
       CO_TRY(co_await hand_on_open(answer_->has_held() ? SteadyTime::max() : *deadline, stop));
-      if (answer_->has_held()) co_return Result<>();  // The next round passes it on.
+      if (answer_->has_held()) co_return Result<>();  // The next round sends the held text.
       continue;
     }
     const std::string& bytes = *next;
@@ -405,7 +405,7 @@ Task<Result<>> ContainerTail::read(std::shared_ptr<net::AnswerStream> stream, Lo
   co_return Result<>();
 }
 
-// Passes on what there is of the open lines that are due until then.
+// Passes on the text of the unfinished lines that are due by `due_until`.
 Task<Result<>> ContainerTail::hand_on_open(SteadyTime due_until, StopToken stop) {
   std::vector<LogLine> pieces;
   answer_->log.flush(due_until, pieces);
@@ -436,7 +436,7 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
     const bool is_before_place =
         !answer_->has_passed_latest && line.timestamp_ns < skipped.since_ns;
     if ((from_ == From::beginning && is_before_place) || !answer_->remove_known(line)) continue;
-    // Nothing that comes after a new line can have been delivered.
+    // No line after the first new one can have been delivered before.
     if (!line.is_open) limit_skipping(skipped.of(other_than(line.output)), line.other_held_bytes);
     empty_lines += line.text.empty() && reached.of(line.output).open_bytes == 0 && !line.is_open;
     move_behind(line, reached);
@@ -454,7 +454,7 @@ Task<Result<>> ContainerTail::hand_on(std::vector<LogLine> lines, StopToken stop
   if (batch->entries.empty() && reached.outputs == place_.outputs) co_return Result<>();
   if (!batch->entries.empty()) {
     const auto delivered = co_await deliver(batch, stop);
-    // The open lines would move the position past these.
+    // The unfinished lines would move the position past the undelivered entries.
     if (!delivered) answer_.reset();
     CO_TRY(delivered);
   }

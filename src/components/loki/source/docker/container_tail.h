@@ -1,4 +1,4 @@
-// Follows the logs of one container, again and again when they end, from where it has got to.
+// Follows the logs of one container, and resumes at its position whenever the stream ends.
 #pragma once
 
 #include <array>
@@ -37,7 +37,7 @@ struct Environment {
   Counter& split_lines;
   MetricRegistry& metrics;
   StreamRoom& room;
-  MemoryBudget* memory;  // It is null where there is no budget.
+  MemoryBudget* memory;  // Null if there is no memory budget.
 };
 
 class ContainerTail {
@@ -46,7 +46,7 @@ class ContainerTail {
   ContainerTail(Environment environment, Logger logger, std::shared_ptr<DockerEngine> engine,
                 std::string container_id, LabelSet labels, const RelabelRulesPointer& rules);
 
-  // Until it is asked to stop, or the engine knows the container no more.
+  // Runs until it is asked to stop, or the engine no longer knows the container.
   static Task<> run(std::shared_ptr<ContainerTail> self, StopToken stop);
 
   // The container is no target any more. If it has ended, the tail stops at the end of its log,
@@ -60,7 +60,7 @@ class ContainerTail {
   const std::string& container_id() const { return container_id_; }
   const LabelSet& labels() const { return labels_; }
   outgoing::ReaderRoute& route() { return route_; }
-  // From any thread.
+  // The status may be read from any thread.
   struct Status {
     bool is_running = false;
     std::string last_error;
@@ -73,12 +73,12 @@ class ContainerTail {
   // The state of one answer of the engine.
   struct Answer {
     LogStream log;
-    Place skipped;  // What earlier answers have delivered and this one hasn't repeated yet.
-    // What the answer before held of each output, until this one shows that the engine still has
-    // it.
+    Place skipped;  // The delivered lines that this response hasn't repeated yet.
+    // The previous response's unfinished line of each output, kept until this response shows that
+    // the engine still has it.
     std::array<LogLine, 2> held = {};
-    bool has_begun = false;          // A whole line, or a part of the last known one, has come.
-    bool has_passed_latest = false;  // The line with the latest time, or a new one, has come.
+    bool has_begun = false;          // A whole line, or part of the last known line, was read.
+    bool has_passed_latest = false;  // The latest delivered line, or a new line, was read.
 
     // Removes what an earlier answer has delivered. Returns false if that is all of the line.
     bool remove_known(LogLine& line);
@@ -105,7 +105,7 @@ class ContainerTail {
   Task<> let_go(StopToken stop);
   void begin_answer(LogStream::Form form);
   SeriesRef series_of(std::string_view output, const RelabelRulesPointer& rules) const;
-  // Without a number, it asks for all records.
+  // Without `last_records`, the request asks for all records.
   std::string logs_path(int64_t since_ns, std::optional<size_t> last_records) const;
   void limit_skipping(OutputPlace& known, size_t held_bytes) const;
   void note_untimed(uint64_t lines);
@@ -124,13 +124,13 @@ class ContainerTail {
   Place place_;
   // The open lines of an answer that has broken off are kept until the engine answers again.
   std::unique_ptr<Answer> answer_;
-  SteadyTime due_ = {};  // They wait until then at most.
+  SteadyTime due_ = {};  // The deadline of the kept unfinished lines.
   Rotation rotation_;
   LatestRun latest_run_;
   bool is_polled_ = false;
-  std::optional<FollowerCheck> check_;  // Only a followed log with rotated files needs it.
-  From from_ = From::place;             // The present request asks from here.
-  std::optional<From> next_from_;       // If it is set, the next request is due at once.
+  std::optional<FollowerCheck> check_;  // Only set for a followed log with rotated files.
+  From from_ = From::place;             // Where the current request starts.
+  std::optional<From> next_from_;       // If set, the next request is due at once.
   StopSource reading_;
   bool is_leaving_ = false;
   bool has_rest_ = false;

@@ -25,7 +25,7 @@ struct Arguments {
   std::vector<LogsReceiverPointer> forward_to;
   std::map<std::string, std::string> labels;
   RelabelRulesPointer relabel_rules;
-  // Always there. As an optional block it is shown even if it has only defaults.
+  // The block is always set. Being optional, it is shown even if it has only defaults.
   std::optional<HttpClientArguments> client = HttpClientArguments();
   Duration refresh_interval = 1min;
 
@@ -150,7 +150,7 @@ class Docker final : public AwaitingComponentWith<Arguments> {
   void note_route();
   void forget_target(const std::string& id);
   Result<> save();
-  // Only the strand removes any, so it may use them without the lock.
+  // Only the strand removes containers, so it may use the pointers without the lock.
   std::map<std::string, Followed*> all_followed() const;
   Followed* find_followed(const std::string& id) const;
 
@@ -235,7 +235,7 @@ Task<Result<>> Docker::update(Arguments arguments) {
   co_return Result<>();
 }
 
-// Follows what the arguments say, and nothing else.
+// Starts and stops tails so that exactly the containers in the arguments are followed.
 Task<> Docker::reconcile() {
   const auto arguments = arguments_;
   const auto engine = engine_;
@@ -262,7 +262,7 @@ Task<> Docker::reconcile() {
     if (!is_same) ending.push_back(id);
   }
   for (const std::string& id : ending) find_followed(id)->stop.request_stop();
-  std::set<std::string> settled;  // Their logs have been read, or counted as gaps.
+  std::set<std::string> settled;  // Containers whose logs were read or counted as gaps.
   for (const std::string& id : ending) {
     const auto tail = find_followed(id)->tail;
     co_await end(id);
@@ -365,7 +365,7 @@ void Docker::forget_target(const std::string& id) {
   for (const auto& [key, value] : targets_->all_of(id)) targets_->remove(key);
 }
 
-// No discovery names a container that has ended during a stop, so its last target has to do.
+// Discovery omits containers that ended while we were down, so their stored targets are used.
 Task<> Docker::finish_ended(std::set<std::string> ids, StopToken stop) {
   for (const std::string& id : ids) {
     Result<JsonDocument> about = fail("the engine hasn't answered");
@@ -400,7 +400,7 @@ Task<> Docker::finish_ended(std::set<std::string> ids, StopToken stop) {
     find_followed(id)->tail->expect_rest();
     changed_.notify();
   }
-  // A run that ends before its discovery has named the running ones must not forget them.
+  // Stored targets of running containers are kept until discovery has had time to list them.
   constexpr Duration discovery_time = 15s;
   if (ids.empty() || co_await clock().sleep(discovery_time, stop) != Wake::elapsed) co_return;
   for (const std::string& id : ids)
@@ -434,14 +434,14 @@ Task<> Docker::save_places(StopToken stop) {
   }
 }
 
-// After a kill, nothing else names a job that has ended. save_places() reports any failure.
+// After a kill, only its stored target names an ended container. save_places() reports failures.
 Task<> Docker::save_new_targets(StopToken stop) {
   while (co_await has_new_target_.wait(stop) != Wake::stopped)
     (void)co_await run_blocking(options().executor.blocking(), [this] { return targets_->save(); });
 }
 
-// A container that is no target now may be started again, and then has its old logs too. Thus only
-// the places of those are forgotten that the engine doesn't know any more.
+// A container that is no longer a target may be started again with its old logs. So a position is
+// only forgotten once the engine no longer knows its container.
 Task<> Docker::forget_removed(StopToken stop) {
   while (co_await clock().sleep(forget_interval, stop) == Wake::elapsed) {
     const auto engine = engine_;

@@ -106,12 +106,12 @@ Task<Result<std::vector<int64_t>>> FollowerCheck::probe(size_t records, int64_t 
   co_return times;
 }
 
-// The answer is only given up if the engine shows that it still has what precedes the pause's end.
+// The response is only abandoned if the engine still has the records before the pause's end.
 Task<FollowerCheck::Verdict> FollowerCheck::judge_pause(Pause pause, StopToken stop) {
   if (is_real(pause)) co_return Verdict::whole;
   for (const size_t records : record_counts) {
     if (is_removed_ || pause.to_ns <= oldest_ns_ || clock_.steady() < retry_at_) break;
-    // With a time, the engine may leave out its archives.
+    // If a request has a start time, the engine may leave out its archived files.
     const bool is_all = records == all_records;
     auto times = co_await probe(records, is_all ? 0 : pause.from_ns, stop);
     if (!times) break;

@@ -19,7 +19,7 @@ namespace alloy::loki::source_docker {
 Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string path,
                                                LogStream::Form form, LatestRun run, StopToken stop);
 
-// It serves one answer.
+// Each instance checks one response of the engine.
 class FollowerCheck {
  public:
   static constexpr size_t all_records = SIZE_MAX;
@@ -36,9 +36,9 @@ class FollowerCheck {
   // With `lost`, a file is probably missing, and the container is removed. With `unknown`, the
   // engine fails or has deleted that part. Either way, the open answer may be the only copy.
   enum class Verdict : unsigned char { whole, ask_again, lost, unknown };
-  // Judges the records since the last call, which must not be passed on before.
+  // Checks the records since the last call for gaps. Call it before passing them on.
   Task<Verdict> judge(StopToken stop);
-  // If the answer is silent from now until then, is_stuck() has to be called.
+  // Returns the time at which to call is_stuck() if the response stays silent.
   SteadyTime deadline(SteadyTime now) const;
   Task<bool> is_stuck(StopToken stop);
   // The next answer's backlog reaches at least this far.
@@ -50,7 +50,7 @@ class FollowerCheck {
     int64_t to_ns;
     bool is_likely_file;
   };
-  // It measures the pace of the last few records, without their longest pause.
+  // Measures the pace of the last few records, without their longest pause.
   struct Sliver {
     double bytes = 0;
     Duration time{};
@@ -66,8 +66,8 @@ class FollowerCheck {
   const int64_t backlog_ns_;
   const Fetch fetch_;
   int64_t latest_ns_ = 0;
-  Duration waited_{};  // The reader has waited for so long since the latest record.
-  Duration probed_{};  // Probes have kept the reader from waiting through so much of what follows.
+  Duration waited_{};  // How long the reader has waited since the latest record.
+  Duration probed_{};  // Time spent on probes instead of waiting, which excuses later pauses.
   SteadyTime retry_at_ = SteadyTime::min();
   int64_t oldest_ns_ = 0;  // The engine has deleted earlier records.
   // The pace of the log is measured in slices, which are a fixed share of a file.
@@ -76,7 +76,7 @@ class FollowerCheck {
   std::optional<Duration> last_slice_;
   Sliver sliver_;
   std::optional<Duration> last_sliver_;
-  Duration interruption_{};  // This is the latest one of a burst in this slice.
+  Duration interruption_{};  // The latest pause within a burst in this slice.
   std::vector<Pause> suspects_;
   std::vector<int64_t> real_times_;
   bool checks_silence_ = true;

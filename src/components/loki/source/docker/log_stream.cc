@@ -19,7 +19,7 @@ constexpr size_t part_size = 16 << 10;
 constexpr size_t time_size_max = 64;
 constexpr std::string_view engine_time = "2006-01-02T15:04:05.000000000Z ";
 constexpr Duration engine_clock_lead_max = 1min;
-// An open line keeps no file open here, so it may wait longer than in a stage.
+// An unfinished line keeps no file open here, so it may wait longer than in a pipeline stage.
 constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max = 1 << 20};
 // Docker 20.10 was seen to repeat 5,000 lines when it rotates its file.
 constexpr size_t recent_parts_max = 16384;
@@ -92,8 +92,8 @@ void LogStream::set_latest_run(const LatestRun& run) {
   clock_ = run.clock;
 }
 
-// Only the time of the next run's first part shows where the last words of a run end. Unlike a time
-// that the container has written, it lies between the times of its neighbours.
+// Only the next run's first timestamp shows where a run's unterminated last line ends. Unlike a
+// time that the container has printed, it lies between the times of its neighbours.
 size_t LogStream::next_part_size(std::string_view text) const {
   const size_t size = terminal_part_size(text, open_since());
   const std::string_view part = text.substr(0, size);
@@ -130,7 +130,7 @@ Result<> LogStream::feed(std::string_view bytes, std::vector<LogLine>& lines, St
       rest.remove_prefix(size);
     }
   }
-  // Hundreds of readers may wait for room or for more, so none keeps spare capacity.
+  // Hundreds of readers may be waiting at once, so their buffers keep no spare capacity.
   if (rest.size() < unframed_.size())
     unframed_.erase(0, unframed_.size() - rest.size()).shrink_to_fit();
   return {};

@@ -26,8 +26,8 @@ struct LogLine {
   Output output = Output::standard;
   int64_t timestamp_ns = 0;
   std::string text;
-  bool is_open = false;         // It is a piece, and its line goes on. The last piece may be empty.
-  size_t other_held_bytes = 0;  // So much of the other output was held back when it ended.
+  bool is_open = false;         // The line continues after this piece. The last piece may be empty.
+  size_t other_held_bytes = 0;  // Bytes of the other output held back when this line ended.
 };
 
 // A terminal's earlier runs may have ended without a line break.
@@ -58,7 +58,7 @@ class LogStream {
   void flush(SteadyTime now, std::vector<LogLine>& lines);
   // Returns the time at which flush() has something to do.
   std::optional<SteadyTime> deadline() const { return joiner_.deadline(); }
-  // At the end, which may have come without a line break.
+  // Appends the remaining lines at the stream's end, which may lack a line break.
   void finish(std::vector<LogLine>& lines);
   // Takes the last parts of a terminal, whose ends nothing else shows.
   void take_rest(std::vector<LogLine>& lines);
@@ -81,7 +81,7 @@ class LogStream {
   // A line that still waits for its line break. The joiner has its text.
   struct OpenLine {
     std::optional<int64_t> timestamp_ns;
-    bool is_split = false;  // Its last part was full: the engine splits long lines.
+    bool is_split = false;  // Its last part had the size at which the engine splits lines.
   };
   // The last part of an output.
   struct LastPart {
@@ -108,7 +108,7 @@ class LogStream {
   std::optional<OpenLine> open_[2];
   LastPart last_[2];
   std::deque<size_t> recent_;    // The hashes of the latest parts of both outputs.
-  size_t repeats_left_ = 0;      // The engine is about to repeat so many of them.
+  size_t repeats_left_ = 0;      // How many recent parts the engine is about to repeat.
   bool has_fine_clock_ = false;  // No two lines get the same time from the engine.
   bool has_nanoseconds_ = false;
   bool has_coarse_clock_ = false;  // Two lines have had the same time.

@@ -10,7 +10,7 @@ namespace alloy::loki::source_docker {
 namespace {
 
 constexpr std::string_view cursor_prefix = "cursor-";
-// A position that doesn't count its followers takes all older lines for known.
+// A position stored without a count of following lines treats all older lines as delivered.
 constexpr uint64_t all_followers = uint64_t{1} << 62;
 
 PositionKey key_of(const std::string& container_id, const std::string& labels) {
@@ -28,7 +28,7 @@ int64_t to_integer(std::string_view text) {
 void Place::set_since(const std::vector<LogLine>& delivered, std::optional<int64_t> open_since) {
   since_ns = latest().timestamp_ns;
   if (!open_since) return;
-  // A long line may overtake one that has begun later. The step back keeps that fact in the
+  // A long line may overtake one that began later. Moving the time back by 1 ns records that in the
   // position, for is_within_line().
   const auto overtakes = [&](const LogLine& line) {
     return line.timestamp_ns == since_ns && line.other_held_bytes > 0;
@@ -56,9 +56,9 @@ Place Places::get(const std::string& container_id) const {
 }
 
 Place Places::get(const PositionKey& key, const std::string& seconds) const {
-  // It is a time and a count for each of: where to go on, stdout and stderr. The open bytes of both
-  // come next, then their followers. Earlier releases wrote only the first pair. It is ignored if
-  // another program has changed the other file.
+  // The entry has a time and a count each for the resume point, stdout and stderr, then both
+  // outputs' open bytes, then their followers. Earlier releases wrote only the first pair. The
+  // entry is ignored if another program has changed the file with whole seconds.
   const std::string exact = exact_->get(key).value_or("");
   const std::vector<std::string_view> words = split(exact, ' ');
   const auto count_at = [&](size_t index, uint64_t otherwise) {

@@ -23,14 +23,14 @@ inline std::string seconds_text(int64_t timestamp_ns) {
 struct OutputPlace {
   int64_t timestamp_ns = 0;
   uint64_t count = 0;
-  size_t open_bytes = 0;  // So much of a further line with that time has gone on in pieces.
+  size_t open_bytes = 0;  // The bytes already delivered of an unfinished line with that time.
   friend auto operator<=>(const OutputPlace&, const OutputPlace&) = default;
 };
 
-// A position. Each output has its own, because a long line has the time of its first part, and the
-// other output goes on until the last part has come.
+// A position in a log. Stdout and stderr each have their own, because a long line has the time of
+// its first part, and the other output continues until the last part has come.
 struct Place {
-  int64_t since_ns = 0;  // Reading goes on here. It never passes a line that is still open.
+  int64_t since_ns = 0;  // Reading resumes at this time, which never passes an unfinished line.
   std::array<OutputPlace, 2> outputs = {};  // The index is the Output.
   // So many lines of each output have followed the line with the latest time. Once the engine's
   // clock has been set back, only this tells new lines from known ones.
@@ -50,8 +50,8 @@ struct Place {
   bool has_only_second() const {
     return since_ns > 0 && latest() == OutputPlace{.timestamp_ns = since_ns};
   }
-  // The other output has overtaken an open line, of which nothing has been delivered. All its parts
-  // have the same time, so an answer from here doesn't show whether it lacks the first ones.
+  // Tells whether the other output has overtaken an unfinished, undelivered line. All its parts
+  // have the same time, so a response from here doesn't show whether the first ones are missing.
   bool is_within_line() const {
     return std::min(outputs[0], outputs[1]).timestamp_ns < since_ns &&
            since_ns < latest().timestamp_ns;

@@ -7,7 +7,7 @@
 namespace alloy::loki::source_docker {
 
 struct Rotation {
-  double file_bytes = 0;  // It is 0 if the log isn't rotated.
+  double file_bytes = 0;  // The size of a log file, or 0 if the log isn't rotated.
   bool keeps_files = false;
   bool compresses = false;
 };

@@ -49,10 +49,10 @@ file_tail::FileSearch Arguments::search() const {
 namespace {
 
 constexpr Duration save_interval = 10s;
-// Until a target is tried again that waits for its predecessor.
+// The pause before retrying a target that waits for the file's previous reader.
 constexpr Duration predecessor_interval = 100ms;
 constexpr Duration predecessor_interval_max = 1s;
-// Between two looks at which files have changed; less when files are to be polled more often.
+// The longest pause between two checks for changed files. Faster polling shortens it.
 constexpr Duration event_pause_max = 100ms;
 
 class SourceFile final : public AwaitingComponentWith<Arguments> {
@@ -69,7 +69,7 @@ class SourceFile final : public AwaitingComponentWith<Arguments> {
   Task<> save_positions(StopToken stop);
   void report_health();
 
-  // The arguments, and what they mean.
+  // The arguments, and the file search that is derived from them.
   struct Given {
     Arguments arguments;
     file_tail::FileSearch search;
@@ -162,7 +162,7 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
     report_health();
     if (given != given_) continue;
     pause_ = StopSource();
-    // It has a copy, as it may be called on another thread while pause_ is replaced.
+    // The callback copies pause_, as it may run on another thread while pause_ is replaced.
     const std::stop_callback on_stop(stop, [copy = pause_]() mutable { copy.request_stop(); });
     if (stop.stop_requested()) co_return;
     if (!is_complete || targets_->has_room_for_waiting()) {

@@ -61,7 +61,7 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
         "Number of bytes in runs of zeros that were skipped.", losses.zero_bytes);
   declare(lines, flow::in(flow::logs));
   declare(active, flow::inputs(flow::logs));
-  // Nobody can tell how many lines these were, so the flow counters get bytes.
+  // The number of lost lines is unknown, so the flow counters get bytes.
   declare(lost, flow::lost(flow::logs, "unread_bytes"));
 }
 

@@ -105,7 +105,7 @@ struct DebugInfo {
   }
 };
 
-// Listens, from its making to its stop.
+// Accepts pushed messages from its construction until it is stopped.
 struct Listener {
   Listener(const Options& options, std::shared_ptr<Forwarder> forwarder);
 

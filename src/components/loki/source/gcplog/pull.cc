@@ -25,7 +25,7 @@ constexpr Duration ask_timeout = 30s;
 constexpr Duration first_extension_after = 4s;
 constexpr Duration extension_interval = 20s;
 constexpr int deadline_seconds = 60;
-// Also when the program ends: what isn't acknowledged comes twice.
+// Acknowledgements are retried even at shutdown, or the messages would come twice.
 constexpr int acknowledge_attempts = 3;
 constexpr Duration acknowledge_timeout = 5s;
 constexpr Duration pause_min = 1s;

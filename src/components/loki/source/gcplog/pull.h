@@ -33,7 +33,7 @@ class Puller {
   Puller(const Options& options, Subscription subscription, EntryOptions entries,
          std::shared_ptr<Forwarder> forwarder);
 
-  // Waits until there are some; none after a while.
+  // Waits for messages, and returns none if none arrive for a while.
   Task<Result<std::shared_ptr<Batch>>> pull(StopToken stop);
   Task<Result<>> hand_on(std::shared_ptr<Batch> batch, StopToken stop);
   Task<> extend(std::string ids, StopToken stop);
@@ -55,8 +55,8 @@ class Puller {
   Gauge& last_success_;
   std::string url_;
   std::shared_ptr<net::HttpClient> client_;
-  std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null: the emulator needs none.
-  int64_t message_bytes_ = 1024;                       // About what a message has.
+  std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null for the emulator.
+  int64_t message_bytes_ = 1024;                       // The estimated size of a message.
 };
 
 }  // namespace alloy::loki::source_gcplog

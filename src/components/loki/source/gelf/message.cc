@@ -27,7 +27,7 @@ constexpr size_t message_bytes_max = 16 << 20;
 constexpr Duration assembly_time_max = 5s;
 constexpr size_t messages_max = 1000;
 constexpr size_t waiting_bytes_max = 32 << 20;
-// A message is one record. With more values than a text of this weight has, it is none.
+// A message is one record. It is refused if parsing it would take more memory than this.
 constexpr uint64_t parsed_bytes_max = 16 << 20;
 
 // RFC 1950: compression method 8, and a checksum over the first two bytes.

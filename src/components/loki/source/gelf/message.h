@@ -18,13 +18,13 @@ struct Message {
   std::string host;
   std::string short_message;
   std::string full_message;
-  double timestamp = 0;  // Seconds since the epoch; 0: not said.
+  double timestamp = 0;  // Seconds since the epoch, or 0 if absent.
   int32_t level = 0;
   std::string facility;
   std::map<std::string, std::string> extra;  // Fields that begin with "_", their values as JSON.
 };
 
-// From JSON; what comes behind the object doesn't matter. None for null.
+// Parses a JSON object and ignores any text after it. Returns nothing for `null`.
 Result<std::optional<Message>> parse_message(std::string_view json);
 // Writes the message as Grafana Alloy's library does: the known fields first, then the others by
 // name.
@@ -39,8 +39,8 @@ class Assembler {
  public:
   explicit Assembler(Clock& clock) : clock_(clock) {}
 
-  // The payload of a message that is complete with this datagram; none: it is not, yet. Fails for
-  // what can't be part of a message.
+  // Returns the payload of the message that this datagram completes, or nothing if it is still
+  // incomplete. Fails if the datagram can't be part of a message.
   Result<std::optional<std::string>> add(std::string_view datagram);
   // Returns the number of messages dropped since the last call, because their rest was late or
   // there were too many at once.
@@ -59,7 +59,7 @@ class Assembler {
 
   Clock& clock_;
   Messages messages_;
-  size_t bytes_ = 0;  // The size of all their parts.
+  size_t bytes_ = 0;  // The total size of the incomplete messages.
   size_t lost_ = 0;
 };
 

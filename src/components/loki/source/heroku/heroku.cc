@@ -38,7 +38,7 @@ struct Arguments {
 constexpr size_t body_bytes_max = 64 << 20;
 constexpr size_t priority_digits_max = 3;
 
-// "<158>1 2022-06-13T14:52:23.622778+00:00 host app process id text"
+// A parsed message such as "<158>1 2022-06-13T14:52:23.622778+00:00 host app process id text".
 struct Message {
   int64_t timestamp_ns = 0;
   std::string_view hostname;
@@ -87,11 +87,11 @@ Result<Message> parse_message(std::string_view text) {
 
 struct Drained {
   std::vector<Message> messages;
-  std::string error;  // Of the first message that can't be read.
+  std::string error;  // The error of the first unreadable message.
 };
 
-// "89 <158>1 ..." one after another: each behind its length in octets. Heroku doesn't send refused
-// messages again, so one that can't be read takes no others with it.
+// Parses messages that each follow their length in octets: "89 <158>1 ...". Heroku doesn't resend
+// refused messages, so an unreadable one doesn't fail the others.
 Drained parse_messages(std::string_view body) {
   Drained drained;
   const auto note = [&drained](std::string error) {

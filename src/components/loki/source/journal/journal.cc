@@ -169,7 +169,7 @@ Task<Result<>> SourceJournal::update(Arguments arguments) {
 Task<std::shared_ptr<JournalReader>> SourceJournal::open(
     std::shared_ptr<const Arguments> arguments) {
   const auto own = positions_->get(key_);
-  // Other matches needn't include the entry of the cursor.
+  // If `matches` has changed, it may no longer select the entry at the cursor.
   const bool is_same_selection = !own || own == positions_->get(selection_key(*arguments));
   if (own) positions_->put(selection_key(*arguments), *own);
   JournalOptions wanted{.path = arguments->path,
@@ -219,7 +219,7 @@ Task<> SourceJournal::run(StopToken stop) {
   owner_.leave();
 }
 
-// Until there are new arguments, or it is asked to stop; false when the journal can't be read.
+// Reads until the arguments change or a stop. Returns false if the journal can't be read.
 Task<bool> SourceJournal::follow(std::shared_ptr<JournalReader> reader,
                                  std::shared_ptr<const Arguments> arguments, StopToken stop) {
   while (!stop.stop_requested() && arguments == arguments_) {

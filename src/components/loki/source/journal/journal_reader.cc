@@ -39,7 +39,7 @@ DynamicLibrary& library_file() {
   return file;
 }
 
-// Only once library_file() has been loaded.
+// Call this only after library_file() has been loaded.
 const Library& library() {
   static const Library bound{library_file()};
   return bound;
@@ -75,7 +75,7 @@ Result<> SystemdReader::seek(const JournalOptions& options) {
   if (const int result = lib.get_fd(journal_); result < 0)
     return std::unexpected(error_of("watching the journal", result));
   if (!options.cursor.empty() && lib.seek_cursor(journal_, options.cursor.c_str()) >= 0) {
-    // On the entry itself, which has been read, or where it was.
+    // This moves to the cursor's entry, which was already read, or to where that entry was.
     const int moved = lib.next(journal_);
     is_at_entry_ = moved > 0 && lib.test_cursor(journal_, options.cursor.c_str()) <= 0;
     return {};

@@ -13,14 +13,14 @@
 namespace alloy::loki::source_journal {
 
 struct JournalEntry {
-  std::vector<std::pair<std::string, std::string>> fields;  // In the journal's order and spelling.
+  std::vector<std::pair<std::string, std::string>> fields;  // Ordered and named as in the journal.
   int64_t timestamp_ns = 0;
   std::string cursor;
 };
 
 struct JournalOptions {
   std::string path;                  // A directory; empty: this machine's journal.
-  std::string cursor;                // Goes on behind this entry; empty: by age.
+  std::string cursor;                // Reading resumes after this entry. If empty, max_age applies.
   Duration max_age = 7h;             // The maximum age of entries if there is no cursor.
   std::vector<std::string> matches;  // FIELD=value, all of which have to hold.
 };

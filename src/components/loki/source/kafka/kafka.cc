@@ -88,7 +88,7 @@ struct Arguments {
   }
 };
 
-// "2.2.1", or older "0.10.2.0".
+// Accepts Kafka versions such as "2.2.1", or the older form "0.10.2.0".
 Result<> check_version(const std::string& version) {
   const auto parts = split(version, '.');
   const bool is_old = version.starts_with("0.");

@@ -27,8 +27,8 @@ int64_t not_after_now(int64_t time_us, const Clock& clock) {
   return std::min(time_us, now_ns / nanoseconds_a_microsecond);
 }
 
-// Many events have times in whole seconds, so the position doesn't say which of its own time are
-// delivered. A second entry has the position again, followed by the marks of these.
+// Many events have times in whole seconds, so the position doesn't say which events of that time
+// were delivered. A second entry repeats the position, followed by their hashes.
 PositionKey key_of_marks(const PositionKey& position) { return {position.path, "delivered"}; }
 
 std::string mark_of(const ClusterEvent& event) {
@@ -48,7 +48,7 @@ std::optional<std::string> marks_at(int64_t time_us, const std::optional<std::st
 struct Follower::Batch {
   LogBatchBuilder builder;
   int64_t last_us = 0;
-  std::string last_events;  // The marks of the events with that time.
+  std::string last_events;  // The hashes of the events at `last_us`.
 };
 
 PositionKey Follower::position_key(std::string_view name_space) {
@@ -93,7 +93,7 @@ Task<> Follower::run(StopToken stop) {
   environment_.logger.info("stopping watcher for events", {{"namespace", name_space_}});
 }
 
-// From any thread.
+// This may be called from any thread.
 void Follower::take(kubernetes::ObjectChanges changes) {
   {
     const MutexLock lock(mutex_);
@@ -129,7 +129,7 @@ Task<> Follower::hand_on(StopToken stop) {
   }
 }
 
-// Events that are new, or have changed. A list that comes again brings those that we know.
+// Returns the new and changed events. A repeated list also contains known events.
 std::vector<std::shared_ptr<const ClusterEvent>> Follower::unseen(
     kubernetes::ObjectChanges changes) {
   if (changes.is_complete) {

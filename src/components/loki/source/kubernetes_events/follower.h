@@ -41,7 +41,7 @@ class Follower {
   Follower(FollowerEnvironment environment, std::shared_ptr<kubernetes::ApiClient> client,
            std::string name_space, Spelling spelling);
 
-  // Until asked to stop. On a strand.
+  // Runs on a strand until it is asked to stop.
   Task<> run(StopToken stop);
 
   // The latest time of an event that was passed on. It can be in the future, unlike the position.
@@ -65,17 +65,17 @@ class Follower {
   const PositionKey key_;
   const std::shared_ptr<net::Throttle> throttle_ = std::make_shared<net::Throttle>();
   int64_t begin_us_ = 0;  // Events up to this time were passed on by the previous run.
-  // These are its marks for the events with exactly that time. Without any, all of those count.
+  // The hashes of the delivered events at exactly `begin_us_`. If unset, all count as delivered.
   const std::optional<std::string> begin_events_;
-  int64_t last_us_ = 0;  // The latest that is durable.
+  int64_t last_us_ = 0;  // The time of the latest durably stored event.
   std::string last_events_;
   std::atomic<int64_t> newest_us_ = 0;
   bool has_listed_ = false;
-  std::map<std::string, std::string> known_;  // The version of each event that there is.
+  std::map<std::string, std::string> known_;  // The version of each existing event.
 
   Mutex mutex_;
   std::vector<kubernetes::ObjectChanges> news_ GUARDED_BY(mutex_);
-  size_t waiting_ GUARDED_BY(mutex_) = 0;  // Changes in there.
+  size_t waiting_ GUARDED_BY(mutex_) = 0;  // The number of changes in `news_`.
   Event has_news_;
 };
 

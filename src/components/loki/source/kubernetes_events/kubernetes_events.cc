@@ -86,7 +86,7 @@ class Events final : public AwaitingComponentWith<Arguments> {
   Task<> reconcile(StopToken stop);
   void start(const std::string& name_space);
   Task<> follow(Running* running);
-  // Only the strand removes any, so it may use them without the lock.
+  // Only the strand removes followers, so it may use the pointers without the lock.
   std::map<std::string, Running*> all_running();
 
   SeriesStore& store_;
@@ -160,7 +160,7 @@ Task<> Events::run(StopToken stop) {
   owner_.leave();
 }
 
-// Ends those that are not wanted, or not in this way, and starts the others.
+// Stops the followers that are unwanted or have other settings, and starts the missing ones.
 Task<> Events::reconcile(StopToken stop) {
   const auto setup = setup_;
   const auto wanted = own_namespaces();

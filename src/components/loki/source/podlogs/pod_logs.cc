@@ -124,7 +124,7 @@ void add_pods(const PodLogs& pod_logs, const Meaning& meaning, const ObjectWatch
     info.name_space = pod.meta.name_space;
     info.name = pod.meta.name;
     const LabelSet of_pod = labels_of_pod(pod_logs, pod, *name_space);
-    // The init containers first; a Pod has them last.
+    // Init containers are listed first here, although a Pod stores them last.
     for (const bool is_init : {true, false}) {
       for (const Container& container : pod.containers) {
         if (container.is_init != is_init) continue;

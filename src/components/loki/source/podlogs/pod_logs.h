@@ -1,4 +1,4 @@
-// PodLogs, the custom resource that says which containers' logs are wanted, and what becomes of it.
+// Turns PodLogs, the custom resource that selects containers' logs, into targets.
 #pragma once
 
 #include <map>
@@ -74,7 +74,7 @@ struct FoundPods {
   std::vector<PodTarget> targets;
 };
 
-// The containers that one PodLogs means among the pods that are known.
+// Returns the containers that a PodLogs resource selects among the known pods.
 FoundPods find_pods(const PodLogs& pod_logs, const kubernetes::ObjectWatch& cluster,
                     DiscoveredLabels meta, WallTime now);
 

@@ -115,8 +115,8 @@ class SourcePodLogs final : public AwaitingComponentWith<Arguments> {
   outgoing::PendingTargets pending_;
   std::atomic<bool> is_clustered_ = false;
   Cluster::Subscription offer_;
-  std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // While it is followed.
-  Event changed_;                                     // The setup, or who shares the work.
+  std::shared_ptr<kubernetes::ObjectWatch> cluster_;  // Set while the cluster is watched.
+  Event changed_;                                     // Fires when the setup or the peers change.
 
   mutable Mutex mutex_;
   std::vector<PodLogsInfo> infos_ GUARDED_BY(mutex_);
@@ -187,7 +187,7 @@ Task<> SourcePodLogs::follow(StopToken stop) {
   cluster_.reset();
 }
 
-// Until something else is to be followed.
+// Follows the cluster until the arguments select other objects.
 Task<> SourcePodLogs::follow_once(StopToken stop) {
   const auto setup = setup_;
   const auto cluster = cluster_;

@@ -31,7 +31,7 @@ Result<> CiscoArguments::validate() const {
 }
 
 Result<> ListenerArguments::validate() const {
-  // Empty: as a job of Promtail without a protocol is converted. There that is TCP.
+  // An empty protocol comes from a converted Promtail job, where it means TCP.
   if (!protocol.empty() && protocol != "tcp" && protocol != "udp") {
     return fail(
         fmt::format("syslog listener protocol should be either 'tcp' or 'udp', got {}", protocol),

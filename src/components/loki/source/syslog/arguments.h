@@ -58,7 +58,7 @@ struct CiscoArguments {
   bool operator==(const CiscoArguments&) const = default;
 };
 
-// Grafana Alloy uses the block of its clients here, in which the authorities are no guards.
+// Grafana Alloy uses its client TLS block here, so the CA settings don't restrict who connects.
 struct ListenerTlsArguments {
   std::optional<std::string> ca_pem;
   std::optional<std::string> ca_file;
@@ -159,7 +159,7 @@ struct ListenerArguments {
 
   // An explicit 0 means the default, as converted configurations of Promtail have it.
   ListenerArguments with_defaults() const;
-  // None: plain.
+  // Returns nothing if the listener doesn't use TLS.
   Result<std::optional<net::TlsServerOptions>> tls_options() const;
 };
 

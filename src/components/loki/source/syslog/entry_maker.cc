@@ -69,7 +69,7 @@ EntryMaker::Verdict EntryMaker::read(std::string_view text, const Sender& sender
   options_.metrics->empty_messages.add(1);
   if (is_5424 && listener.rfc5424_allow_empty_msg) return Verdict::pass;
   if (is_5424 && message_.elements.empty() && message_.msg_id.empty()) return Verdict::drop;
-  // It says something all the same: in its structured data, or in a word that looks like a tag.
+  // A message without text may have content: structured data, or a word that looks like a tag.
   if (!is_5424 || !listener.use_rfc5424_message) message_.message = text;
   return Verdict::pass;
 }

@@ -24,8 +24,8 @@ class Metrics {
   Counter& parsing_errors;
   Counter& empty_messages;
 
-  // Counts entries that no receiver took, by the reasons of incoming::LineSink::drop(). This
-  // counter and the next are there once there is something to count.
+  // Counts entries that no receiver took, by the reasons of incoming::LineSink::drop(). The
+  // counters of drops and refusals only appear once they have something to count.
   void count_dropped(std::string_view reason, double count);
   // Counts refused connections: "too_many_connections", "tls_handshake".
   void count_refused(std::string_view reason);
@@ -59,7 +59,7 @@ class EntryMaker {
   void add(std::string_view text, const Sender& sender, LogBatchBuilder& batch);
   // Adds more text with the labels of the last message. Returns false if that had no entry.
   bool add_piece(std::string_view text, LogBatchBuilder& batch);
-  // The further pieces of a long message keep the labels that another maker gave its first.
+  // Takes over from `former`, so that later pieces of a long message keep the first's labels.
   void continue_from(EntryMaker& former) {
     last_labels_ = std::move(former.last_labels_);
     last_timestamp_ns_ = former.last_timestamp_ns_;

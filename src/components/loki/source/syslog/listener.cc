@@ -74,7 +74,7 @@ class MessageSink final : public incoming::LineSink {
   EntryMaker maker_;
   const std::shared_ptr<Forwarder> forwarder_;
   Splitter stream_;
-  // Each batch gets a new one, so that a quiet connection keeps no memory.
+  // Each batch gets a new builder, so that a quiet connection keeps no memory.
   std::shared_ptr<LogBatchBuilder> batch_ = std::make_shared<LogBatchBuilder>();
 };
 

@@ -62,7 +62,7 @@ std::optional<std::string_view> Splitter::take() {
   return framing == Framing::counted ? next_counted() : next_line();
 }
 
-// Finds out how the next message is framed, and takes what stands before it.
+// Detects the next message's framing, and consumes the bytes before its text.
 Splitter::Framing Splitter::take_framing() {
   // Some senders put a line break between messages that have lengths.
   const auto is_between = [&](char c) {

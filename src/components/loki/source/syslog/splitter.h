@@ -11,22 +11,22 @@ namespace alloy::loki::source_syslog {
 class Splitter {
  public:
   struct Options {
-    // Lines may begin in any way, and each may say its length or not.
+    // In raw mode, lines may begin with any text, and a length prefix is optional.
     bool is_raw = false;
     char delimiter = '\n';
     size_t length_max = 8192;  // A message that states a greater length comes in pieces.
-    bool is_datagram = false;  // So does a longer line then.
+    bool is_datagram = false;  // If set, lines above length_max come in pieces too.
   };
 
   explicit Splitter(Options options) : options_(options) {}
 
   void set_options(Options options) { options_ = options; }
   void add(std::string_view bytes) { buffer_ += bytes; }
-  // Nothing more will come: what is left is a message.
+  // Marks the end of the stream, so that the remaining bytes count as a message.
   void finish() { is_finished_ = true; }
-  // The next message, valid until the next call; none: wait for more bytes.
+  // Returns the next message, valid until the next call, or nothing if more bytes are needed.
   std::optional<std::string_view> next();
-  // Tells whether that was a later piece of a long message.
+  // Tells whether next() has returned a later piece of a long message.
   bool is_later_piece() const { return is_later_piece_; }
   size_t unfinished_bytes() const { return rest().size(); }
   bool is_between_messages() const { return rest().empty() && counted_left_ == 0; }
@@ -45,7 +45,7 @@ class Splitter {
 
   // A line that is longer is cut.
   static constexpr size_t line_bytes_max = 1 << 20;
-  // A greater number is no length.
+  // A greater number isn't taken for a length prefix.
   static constexpr size_t stated_bytes_max = 64 << 20;
 
   Options options_;
@@ -53,7 +53,7 @@ class Splitter {
   size_t begin_ = 0;
   Framing framing_ = Framing::unknown;  // The framing of the last message.
   bool is_finished_ = false;
-  bool is_cut_ = false;  // The last message goes on.
+  bool is_cut_ = false;  // The last message has more pieces.
   bool is_later_piece_ = false;
   size_t searched_ = 0;      // So many bytes of the next line are known to contain no end.
   size_t counted_left_ = 0;  // The rest of the message whose length has been taken.

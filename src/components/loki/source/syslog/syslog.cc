@@ -93,11 +93,11 @@ class Syslog final : public ComponentWith<Arguments> {
   incoming::Admission admission_;
   Event changed_;
   Arguments arguments_;
-  std::string problem_;  // Why a listener is missing.
+  std::string problem_;  // The error of a listener that couldn't start.
   Ports ports_;
   bool awaits_closing_ = false;    // The receivers change once the ports that move are closed.
-  std::vector<Listening> wanted_;  // What each port is for, also if it couldn't move there yet.
-  std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only a copy has these.
+  std::vector<Listening> wanted_;  // Each port's settings, even if not yet in effect.
+  std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only set in a trial copy.
   mutable Mutex mutex_;
   DebugInfo shown_ GUARDED_BY(mutex_);
 };
@@ -148,8 +148,8 @@ Task<> Syslog::run(StopToken stop) {
   co_await tasks.join();
 }
 
-// Gives each listener the port that it had, or one that isn't wanted any more: that one goes on
-// until the listener can listen where it is told to. What is left in `ports_` isn't wanted.
+// Gives each listener its former port, or a port that is no longer wanted, which stays open until
+// the listener can use its new address. Ports left in `ports_` are unwanted.
 Syslog::Ports Syslog::choose_ports(const std::vector<Listening>& wanted) {
   const auto port_of = [](std::string_view address) {
     return address.substr(address.rfind(':') + 1);
@@ -211,7 +211,7 @@ Task<> Syslog::reconcile() {
                     {{"address", port.address()}, {"protocol", wanted[i].arguments.protocol}});
     } else {
       problem_ = updated.error().message();
-      // The former server must not go on letting in whom the new arguments would refuse.
+      // The old server must not keep accepting clients that the new arguments would refuse.
       if (port.is_open() && has_new_guard(schema_of<ListenerArguments>,
                                           &port.arguments()->arguments, &wanted[i].arguments)) {
         co_await port.stop();

@@ -117,7 +117,7 @@ class AdditionReader {
     return {};
   }
 
-  // `name="value"`, as Alertmanager reads it.
+  // Formats a matcher as Alertmanager reads it: `name="value"`.
   static std::string spell(std::string_view name, std::string_view type, std::string_view value) {
     std::string text = fmt::format("{}{}\"", name, type);
     for (const char c : value) {
@@ -229,13 +229,13 @@ class AdditionReader {
   }
 
   const std::string place_;
-  const std::string prefix_;  // The prefix of our names.
+  const std::string prefix_;  // The prefix of the resource's names.
   const bool is_limited_;
   std::set<std::string> receivers_;
   std::set<std::string> intervals_;
 };
 
-// A list of the user's configuration with more behind it (or in front).
+// Says at which end joined() adds elements to a list of the user's configuration.
 enum class Where : unsigned char { front, back };
 
 Value joined(const Value* given, std::vector<Value> more, Where where) {

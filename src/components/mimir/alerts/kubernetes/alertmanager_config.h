@@ -13,7 +13,7 @@
 namespace alloy::mimir::alerts_kubernetes {
 
 struct AlertmanagerConfig final : kubernetes::ClusterObject {
-  std::string spec;  // As JSON.
+  std::string spec;  // The resource's spec as JSON.
   bool operator==(const AlertmanagerConfig&) const = default;
 };
 extern const kubernetes::ObjectType alertmanager_config_type;
@@ -31,18 +31,18 @@ struct MatcherStrategy {
   }
 };
 
-// The user's configuration, which must have a route and no more than Alertmanager allows of that.
+// Parses the user's configuration. It must have a root route that Alertmanager allows.
 Result<ObjectPointer> read_base_config(const std::string& yaml);
 
 // The parts that a resource adds.
 struct Addition {
-  Value route;  // Null: none.
+  Value route;  // Null if the resource has no route.
   std::vector<Value> receivers;
   std::vector<Value> inhibit_rules;
   std::vector<Value> time_intervals;
 };
 
-// Fails for what Alertmanager would refuse; kind not_found: a secret has yet to be asked for.
+// Fails if Alertmanager would refuse it, or with not_found if a secret isn't fetched yet.
 Result<Addition> read_addition(const AlertmanagerConfig& resource, const MatcherStrategy& strategy,
                                const Object& base, kubernetes::Secrets& secrets);
 

@@ -8,21 +8,21 @@ namespace alloy::mimir::alerts_kubernetes {
 
 struct Field {
   enum class Kind : unsigned char {
-    text,           // Left out when empty.
-    any_text,       // Also when empty.
+    text,           // A text, omitted if empty.
+    any_text,       // A text, kept even if empty.
     flag,           //
-    number,         // Left out when 0.
+    number,         // A number, omitted if 0.
     url,            // Text that must be a URL.
-    address,        // host:port
+    address,        // A text of the form host:port.
     secret,         // {name, key} of a secret of the resource's namespace.
     secret_url,     //
-    secret_or_map,  // {secret: {name, key}} or {configMap: {name, key}}
-    texts,          // A list.
+    secret_or_map,  // A reference: {secret: {name, key}} or {configMap: {name, key}}.
+    texts,          // A list of texts.
     mapping,        // A map of texts.
     secret_lists,   // A map of secret lists.
     pairs,          // [{key, value}], which becomes a mapping.
-    object,         // With the fields of `members`.
-    objects,        // A list of such.
+    object,         // An object with the fields in `members`.
+    objects,        // A list of objects.
   };
   std::string_view from;
   std::string_view to;
@@ -337,7 +337,7 @@ inline constexpr Field rocketchat_fields[] = {
     {"actions", "actions", objects, rocketchat_action_fields},
 };
 
-// A receiver but for its name.
+// All fields of a receiver except its name.
 inline constexpr Field receiver_fields[] = {
     {"opsgenieConfigs", "opsgenie_configs", objects, opsgenie_fields},
     {"pagerdutyConfigs", "pagerduty_configs", objects, pagerduty_fields},

@@ -14,7 +14,7 @@ namespace {
 using Members = std::vector<Object::Member>;
 
 Result<> check_url(std::string_view text) {
-  // A template may become anything.
+  // A URL with a template can't be checked, since it may expand to anything.
   if (text.contains("{{")) return {};
   TRY(const auto parsed, net::parse_url(text));
   if (parsed.scheme != "http" && parsed.scheme != "https")
@@ -32,7 +32,7 @@ Result<> check_address(std::string_view text) {
   return {};
 }
 
-// Exactly one of them, or at least one.
+// Says whether exactly one or at least one of several fields must be given.
 enum class Count : unsigned char { one, some };
 
 Result<> check_given(JsonNode node, std::initializer_list<std::string_view> names, Count count) {
@@ -122,7 +122,7 @@ class Reader {
   }
 
  private:
-  // Null: left out.
+  // Returns null for a field that is to be omitted.
   Result<Value> read(JsonNode node, const Field& field) {
     switch (field.kind) {
       case text:

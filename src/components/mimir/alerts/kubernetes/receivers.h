@@ -13,12 +13,12 @@ namespace alloy::mimir::alerts_kubernetes {
 struct ReceiverContext {
   std::string name_space;  // The namespace of the resource and its secrets.
   kubernetes::Secrets& secrets;
-  bool has_smarthost = false;  // Tells whether the global configuration contains it.
+  bool has_smarthost = false;  // The global configuration names an SMTP smarthost.
   bool has_sender = false;
 };
 
-// Without its name. Fails for what Alertmanager would refuse; kind not_found: a secret has yet to
-// be asked for.
+// Converts a receiver, except for its name. Fails if Alertmanager would refuse it, or with
+// not_found if a secret isn't fetched yet.
 Result<Value> read_receiver(JsonNode receiver, const ReceiverContext& context);
 
 }  // namespace alloy::mimir::alerts_kubernetes

@@ -17,7 +17,7 @@ constexpr std::string_view month_names[] = {"january",   "february", "march",   
                                             "may",       "june",     "july",     "august",
                                             "september", "october",  "november", "december"};
 
-// "HH:MM", up to 24:00, in minutes.
+// Parses "HH:MM", up to 24:00, into minutes.
 Result<int> read_time(std::string_view text) {
   const auto hour = text.size() == 5 ? parse_plain<int>(text.substr(0, 2)) : std::nullopt;
   const auto minute = text.size() == 5 ? parse_plain<int>(text.substr(3)) : std::nullopt;
@@ -55,7 +55,7 @@ Result<int> read_bound(std::string_view text, const RangeKind& kind) {
   return *number;
 }
 
-// "a" or "a:b", by names where there are some.
+// Parses a range "a" or "a:b". Its bounds may be names, if the kind of range has any.
 Result<Value> read_range(std::string_view text, const RangeKind& kind) {
   const auto parts = split(text, ':');
   if (parts.size() > 2) return fail(fmt::format("invalid range provided {}", text));

@@ -6,8 +6,8 @@
 
 namespace alloy::mimir::alerts_kubernetes {
 
-// A list of {times, weekdays, daysOfMonth, months, years}. Fails for what Alertmanager would
-// refuse.
+// Converts a list of {times, weekdays, daysOfMonth, months, years}. Fails if Alertmanager would
+// refuse it.
 Result<Value> read_time_intervals(JsonNode list);
 
 }  // namespace alloy::mimir::alerts_kubernetes

@@ -171,8 +171,8 @@ void Rules::adapt(const std::vector<Matcher>& matchers, const RuleResource& reso
   groups = std::move(wanted);
 }
 
-// One of a cluster's nodes does the work: who owns the component's name. This does not wait until
-// the cluster is ready.
+// Only the cluster node that owns the component's name does the work. The election doesn't wait
+// until the cluster is ready.
 void Rules::elect(const Cluster& cluster) {
   sync_.set_leading(
       view_for(options(), cluster)->leads(cluster::string_key(options().global_id())));

@@ -22,11 +22,11 @@ void KnownUsers::read_if_changed() const {
   const bool has_file = !sources_.file.empty() && stat(sources_.file.c_str(), &status) == 0;
   const FileVersion version = {static_cast<int64_t>(status.st_ino), status.st_size,
                                status.st_ctim.tv_sec, status.st_ctim.tv_nsec};
-  // Closing a file changes no version.
+  // Closing a file doesn't change its version, so a half-written one is checked for writers.
   if (version_ == version && (!is_cut_ || is_being_written(sources_.file))) return;
   const bool had_writer = has_file && is_being_written(sources_.file);
   Result<std::string> text = has_file ? read_file(sources_.file) : std::string();
-  // The first letters of a password must not become valid.
+  // A half-written last line is ignored, or the beginning of a password would be accepted.
   is_cut_ = text && !text->empty() && !text->ends_with('\n') &&
             (had_writer || is_being_written(sources_.file));
   if (is_cut_) text->resize(text->rfind('\n') + 1);
@@ -53,7 +53,7 @@ void KnownUsers::read_if_changed() const {
 
 KnownUsers::Entry KnownUsers::entry_of(const std::string& username) const {
   if (!username.empty() && username == sources_.login.username) {
-    // `echo "$UNSET" > file` leaves a newline, which is no more of a password.
+    // `echo "$UNSET" > file` leaves only a newline, which counts as an empty password.
     const std::string& password = sources_.login.password;
     return {trim(password, "\r\n").empty() ? std::string() : password};
   }

@@ -16,13 +16,13 @@ struct Login {
   std::string password;
 };
 
-// From any thread.
+// The class is thread-safe.
 class KnownUsers {
  public:
   struct Sources {
-    Login login;  // It takes precedence. Its password may be a hash.
+    Login login;  // Overrides the other sources. Its password may be a hash.
     std::string file;
-    std::string lines;  // They take precedence over the file.
+    std::string lines;  // Inline htpasswd lines, which override the file.
   };
   KnownUsers(Sources sources, Logger logger);
 
@@ -35,7 +35,7 @@ class KnownUsers {
   using FileVersion = std::array<int64_t, 4>;
   struct Entry {
     std::string hash;
-    bool is_decoy = false;  // It is another user's, so that unknown names take as long.
+    bool is_decoy = false;  // The hash is another user's, so unknown names take as long.
   };
 
   Entry entry_of(const std::string& username) const REQUIRES(mutex_);

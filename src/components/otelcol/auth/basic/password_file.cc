@@ -61,7 +61,7 @@ bool fits_crypt(std::string_view password, const std::string& hash) {
   return made != nullptr && equal_in_constant_time(made, hash);
 }
 
-// "$argon2id$..." and "{MD5}..."
+// Tells whether a hash begins with a scheme's name, as in "$argon2id$..." or "{MD5}...".
 bool names_a_scheme(std::string_view hash) {
   if (!hash.starts_with('$') && !hash.starts_with('{')) return false;
   const size_t end = hash.find(hash.front() == '$' ? '$' : '}', 1);
@@ -84,7 +84,7 @@ bool is_locked(std::string_view hash) {
   return rest.empty() || rest.starts_with("LK*") || names_a_scheme(rest) || has_form_of_des(rest);
 }
 
-// A file that is being written may end within the mark of a hash, which anybody could guess.
+// A half-written file may end within a hash's prefix, which would be an easily guessed password.
 bool is_beginning_of_mark(std::string_view hash) {
   constexpr std::string_view marks[] = {"$apr1$", "$1$", "$2a$", "$2b$",  "$2y$",
                                         "$5$",    "$6$", "$y$",  "{SHA}", "{SSHA}"};
@@ -110,14 +110,14 @@ bool fits_hash(std::string_view password, const std::string& hash) {
     const std::string digest = encode_base64(sha1(password), Base64Alphabet::standard);
     return equal_in_constant_time(digest, std::string_view(hash).substr(5));
   }
-  if (hash.starts_with("{SSHA}")) {  // The digest, and the salt behind it.
+  if (hash.starts_with("{SSHA}")) {  // The base64 holds the digest, then the salt.
     constexpr size_t digest_size = 20;
     const auto bytes = decode_base64(std::string_view(hash).substr(6), Base64Alphabet::standard);
     if (!bytes || bytes->size() < digest_size) return false;
     const std::string salted = std::string(password) + bytes->substr(digest_size);
     return equal_in_constant_time(sha1(salted), std::string_view(*bytes).substr(0, digest_size));
   }
-  // Some hashes take a thousand rounds, which a sender must not make long ones.
+  // Some hashes take a thousand rounds, so a huge password would cost too much time.
   constexpr size_t password_max = 4096;
   if (form == HashForm::slow && password.size() > password_max) return false;
   if (hash.starts_with("$apr1$")) {

@@ -8,10 +8,10 @@
 namespace alloy::otelcol::auth_basic {
 
 enum class HashForm : unsigned char {
-  plain,     // The password itself.
-  digest,    // {SHA} and {SSHA}.
+  plain,     // The password is stored as plain text.
+  digest,    // The SHA-1 formats {SHA} and {SSHA}.
   slow,      // $apr1$ and the formats of crypt(3), such as bcrypt and SHA-512.
-  des,       // Thirteen letters, which may also be a password itself.
+  des,       // A DES hash of 13 characters, which may also be a plain password.
   unusable,  // Empty, the mark of a locked user, or a hash of an unknown kind.
 };
 

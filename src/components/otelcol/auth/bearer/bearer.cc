@@ -94,7 +94,7 @@ class Handler final : public AuthHandler {
 
  private:
   const std::string header_;
-  const std::string identity_;  // Stored backlogs know their destination by the whole text.
+  const std::string identity_;  // The whole token text identifies a backlog's destination.
   const std::string value_;
   const std::shared_ptr<const Current<Accepted>> accepted_;
 };

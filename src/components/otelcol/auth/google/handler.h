@@ -13,7 +13,7 @@ namespace alloy::otelcol::auth_google {
 struct HandlerOptions {
   std::vector<std::string> scopes;
   std::string audience;  // The audience of id tokens. Empty means access tokens for the scopes.
-  cloud_tokens::GoogleProjects projects;  // Empty fields are requested.
+  cloud_tokens::GoogleProjects projects;  // Empty fields are looked up.
 };
 
 AuthHandlerPointer make_handler(std::shared_ptr<clouds::CloudContext> cloud_context,

@@ -114,7 +114,8 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-using Files = std::map<std::pair<std::string, std::string>, OwnerFile>;  // By header and path.
+// Keyed by header and path.
+using Files = std::map<std::pair<std::string, std::string>, OwnerFile>;
 
 class Handler final : public AuthHandler, public otlp::ReadsClient {
  public:

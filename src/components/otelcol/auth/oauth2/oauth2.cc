@@ -130,7 +130,8 @@ class Handler final : public AuthHandler {
                   fmt::format("failed to get security token from token endpoint (endpoint {})",
                               quote(token_url_))));
     }
-    // The source of tokens has read the file by itself, so only a later look tells for whom.
+    // The token source read the client id's file on its own, so reading it again tells whose token
+    // it is.
     if (client_file_) {
       CO_TRY(client_file_->read());
     }

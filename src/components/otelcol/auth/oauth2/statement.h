@@ -14,20 +14,20 @@ namespace alloy::otelcol::auth_oauth2 {
 
 struct Statement {
   std::string client_id;
-  std::string client_id_file;  // Files count more, and are read for each statement.
+  std::string client_id_file;  // Files take precedence, and are read for each statement.
   std::string key;
   std::string key_file;
   std::string key_id;
   cloud_tokens::JwtAlgorithm algorithm = cloud_tokens::JwtAlgorithm::rs256;
-  std::string issuer;    // Empty: the client.
-  std::string audience;  // Empty: the token's endpoint.
+  std::string issuer;    // Defaults to the client id.
+  std::string audience;  // Defaults to the token URL.
   std::string token_url;
   std::map<std::string, Value> claims;
   std::vector<std::string> scopes;
   net::TokenForm parameters;
 };
 
-// The whole question to the token's endpoint.
+// Returns the complete form of the request to the token endpoint.
 Result<net::TokenForm> make_statement_form(const Statement& statement, WallTime now);
 
 }  // namespace alloy::otelcol::auth_oauth2

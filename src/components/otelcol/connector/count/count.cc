@@ -69,7 +69,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const Program> program;  // Made by validate().
+  std::shared_ptr<const Program> program;  // validate() compiles the program.
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -202,8 +202,8 @@ class Count final : public Processor<Arguments> {
     scope.edit().name =
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/countconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Counted> counted;
-    std::map<std::pair<const void*, Level>, Period> periods;  // By resource.
-    otlp::Attributes dimensions;  // Items reuse the list until a new point takes it.
+    std::map<std::pair<const void*, Level>, Period> periods;  // Keyed by resource.
+    otlp::Attributes dimensions;  // Reused for each item until a new data point keeps it.
     for (; !left.empty() && counted.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;

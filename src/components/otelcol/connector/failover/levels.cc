@@ -21,7 +21,7 @@ constexpr const char* level_up_name = "otelcol_connector_failover_level_up";
 
 // An offer remembers how one level has answered one request, so that a retry repeats nothing.
 struct Levels::Offer {
-  std::shared_ptr<void> kept;  // It tells which outputs of the level have the request already.
+  std::shared_ptr<void> kept;  // Records which of the level's outputs already have the request.
   std::optional<Refusal> refusal;
 
   bool is_rejected() const { return refusal && refusal->is_permanent; }
@@ -72,8 +72,8 @@ Task<std::optional<Refusal>> Levels::send(ExportRequest request, StopToken stop)
     Offer& offer = offers[level];
     if (offer.is_rejected()) continue;
     offer.refusal = co_await deliver(outputs_[level], batch, stop, &offer.kept, Admit::unstored);
-    // A queue checks the destinations again before it repeats a batch. Without one, nobody would
-    // repeat it.
+    // A queue checks the destinations again before it retries a batch. Without a queue, the retries
+    // have to happen here.
     while (!has_queue_ && offer.refusal && offer.refusal->is_postponed &&
            co_await component_.clock.sleep(postponed_pause, stop) == Wake::elapsed)
       offer.refusal = co_await deliver(outputs_[level], batch, stop, &offer.kept, Admit::unstored);
@@ -111,7 +111,7 @@ std::vector<size_t> Levels::choose_order(Signal signal) {
     if (!outputs_[level].has(signal)) continue;
     std::optional<SteadyTime>& trial = trials_[level][static_cast<size_t>(signal)];
     (trial && now < *trial ? down : order).push_back(level);
-    // A request is only sure to reach the first of its levels.
+    // Only the first level is sure to be tried, so only its next trial is put off.
     if (trial && now >= *trial && order.size() == 1) trial = now + retry_interval_;
   }
   order.insert(order.end(), down.begin(), down.end());

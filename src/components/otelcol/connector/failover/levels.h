@@ -18,7 +18,7 @@ namespace alloy::otelcol::connector_failover {
 class Levels final : public RequestSender {
  public:
   struct Settings {
-    std::vector<OutputArguments> outputs;  // The first has the highest priority.
+    std::vector<OutputArguments> outputs;  // The levels, highest priority first.
     Duration retry_interval;
     std::vector<std::string> error_contains;
     bool has_queue = true;
@@ -52,7 +52,7 @@ class Levels final : public RequestSender {
   const Options& component_;
   const Duration retry_interval_;
   const bool has_queue_;
-  std::vector<std::string> error_contains_;  // They are in lower case.
+  std::vector<std::string> error_contains_;  // The texts are in lower case.
   std::deque<Outputs> outputs_;
   Mutex mutex_;
   // For each level and signal, this is the time of the next trial, or nothing if the level is up.

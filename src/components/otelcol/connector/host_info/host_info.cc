@@ -90,7 +90,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
     hosts_[sender].insert(std::move(host));
   }
 
-  // Passes on the hosts since the last time.
+  // Sends the hosts that were seen since the last flush.
   void flush(Flush) override {
     MutexLock lock(mutex_);
     const auto all = std::exchange(hosts_, {});

@@ -9,7 +9,7 @@ Result<> RefusedRequests::pass(const otlp::Batch& batch, std::string_view sender
   const std::hash<std::string_view> hash;
   const size_t key = hash(batch.encoded) + 3 * hash(sender) + static_cast<size_t>(batch.signal);
   const std::shared_ptr<Request> request = begin_attempt(key);
-  // The source may have asked for room beyond the size of queues, or wants to know of them.
+  // The source may have asked to exceed the queues' size, or needs to know how they admit data.
   if (batch.delivery) request->delivery->learn_admission(*batch.delivery);
   auto taken = hand_out(request->delivery);
   if (batch.delivery) batch.delivery->learn_admission(*request->delivery);

@@ -25,11 +25,11 @@ class RefusedRequests : public std::enable_shared_from_this<RefusedRequests> {
 
  private:
   struct Request {
-    // These two are set if an output has refused the request at once. The second gets the client's
-    // delivery when all outputs have taken it.
+    // Both pointers are set if an output has refused the request at once. `of_client` gets the
+    // client's delivery when all outputs have taken the request.
     DeliveryPointer delivery;
     std::shared_ptr<DeliveryPointer> of_client;
-    std::vector<Delivery::Branch> failed_branches;  // These have failed after taking it.
+    std::vector<Delivery::Branch> failed_branches;  // Outputs that failed after accepting.
   };
 
   std::shared_ptr<Request> begin_attempt(size_t key);

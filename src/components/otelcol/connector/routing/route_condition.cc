@@ -31,7 +31,7 @@ Result<ottl::Group> compile_for(otlp::Signal signal, std::optional<ottl::Level> 
   return of_resource ? std::move(of_resource) : std::move(group);
 }
 
-// Batches that wait on their way here keep only what somebody has asked for of their sender.
+// Returns the headers that a condition reads, since queued batches keep only requested ones.
 otlp::ClientKeys client_keys_in(const std::string& condition) {
   const ThreadBudget exempt(nullptr);
   otlp::ClientKeys keys;

@@ -20,9 +20,9 @@ constexpr auto enum_names(Action) {
 class RouteCondition {
  public:
   struct Source {
-    std::string context;  // It is inferred if this is empty.
+    std::string context;  // If empty, the context is inferred.
     std::string condition;
-    std::string statement;  // Changes the matching items, unless it is empty.
+    std::string statement;  // An optional statement that changes the matching items.
   };
   // Fails if the condition suits no signal.
   static Result<RouteCondition> compile(const Source& source);
@@ -34,17 +34,17 @@ class RouteCondition {
     ottl::ErrorMode error_mode;
     ottl::Tally& tally;
   };
-  // Each has its own memory, or borrows that of the batch which was divided.
+  // The two parts of a divided batch. Each owns its memory or borrows the original's.
   struct Division {
     otlp::Batch matching;
-    otlp::Batch rest;  // This is what later routes see.
+    otlp::Batch rest;  // The items that later routes see.
   };
   // The signal of the batch has been checked.
   Result<Division> divide(const otlp::Batch& batch, Action action, Evaluation evaluation) const;
 
  private:
   struct HeaderTest {
-    std::string name;  // It is in lower case.
+    std::string name;  // The header's name in lower case.
     std::string value;
     bool wants_equal = true;
 

@@ -15,7 +15,7 @@
 
 namespace alloy::otelcol::connector_routing {
 
-// For each signal, these are results of outgoing::number_of().
+// Identifies a route's destinations for each signal, by outgoing::number_of().
 using DestinationNumbers = std::array<std::set<uint64_t>, otlp::signal_count>;
 
 struct KnownRoute {
@@ -48,8 +48,8 @@ class RouteHistory {
   void save() REQUIRES(mutex_);
 
   const Logger logger_;
-  outgoing::StoredData* const stored_;                        // It may be null.
-  const std::shared_ptr<outgoing::StoredData::Claim> claim_;  // It tells when a load ends.
+  outgoing::StoredData* const stored_;                        // Null if there is no storage.
+  const std::shared_ptr<outgoing::StoredData::Claim> claim_;  // Tells when a config load ends.
   std::string path_;
   std::atomic<uint64_t> version_ = 0;
   mutable Mutex mutex_;

@@ -42,11 +42,11 @@ struct RouteTable::Route {
   }
 
   Outputs outputs;
-  std::optional<DestinationNumbers> gone;   // Only a former route has these.
-  std::optional<RouteCondition> condition;  // The last route has none.
+  std::optional<DestinationNumbers> gone;   // Only set for a removed route.
+  std::optional<RouteCondition> condition;  // Unset for the default route.
   Action action = Action::move;
-  uint64_t number = 0;  // It stays while the route moves the same items, and is 0 if it moves none.
-  uint64_t selection = 0;  // Routes of two tables that agree in this get the same part of a batch.
+  uint64_t number = 0;     // Identifies the items that the route moves, or is 0 if it moves none.
+  uint64_t selection = 0;  // Routes with equal values get the same part of a batch, in any table.
 };
 
 RouteTable::RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMode error_mode)
@@ -105,7 +105,7 @@ outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
 Result<> RouteTable::receive(const otlp::Batch& batch) {
   // If a condition fails, no route gets anything.
   TRY(const std::vector<Part> parts, divide(batch));
-  // These sources come again with the same delivery, though perhaps with other observed times.
+  // Such sources retry with the same delivery, though perhaps with other observed times.
   if (batch.delivery && (batch.delivery->follows_branches() || batch.delivery->is_stored()))
     return hand_out(parts, batch.delivery);
   const bool has_headers = batch.client && !batch.client->metadata.empty();
@@ -146,13 +146,13 @@ Result<> RouteTable::hand_out(const std::vector<Part>& parts, const DeliveryPoin
     if (delivery->skips(branch) || delivery->is_taken_by(this, route.get())) continue;
     otlp::Batch own = part.batch;
     own.delivery = Delivery::for_branch(delivery, branch);
-    // The counts stand for the connector, because a reload replaces the table.
+    // The address of counts_ identifies the connector, because a reload replaces the table.
     const Delivery::Fork fork(delivery.get(), &counts_, route->selection);
     auto taken = offer(*route, own);
     if (taken) {
       takers.push_back(route);
     } else if (result || result.error().kind() == ErrorKind::invalid) {
-      result = std::move(taken);  // An error that may pass counts more than a final one.
+      result = std::move(taken);  // A temporary error takes precedence over a permanent one.
     }
   }
   if (result) delivery->forget_takers(this);

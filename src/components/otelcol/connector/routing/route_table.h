@@ -14,10 +14,10 @@
 
 namespace alloy::otelcol::connector_routing {
 
-// It is filled first, and then used from any thread.
+// The table is filled first, and may then be used from any thread.
 class RouteTable {
  public:
-  // Both references belong to the connector, which is the only one to call this.
+  // `options` and `counts` belong to the connector, the table's only caller.
   RouteTable(const Options& options, ItemCounts& counts, ottl::ErrorMode error_mode);
 
   // Fails if the condition doesn't suit a signal that has an output.
@@ -45,10 +45,10 @@ class RouteTable {
   const Options& options_;
   ItemCounts& counts_;
   const ottl::ErrorMode error_mode_;
-  // Another table divides in another way, so what was taken from this one doesn't count for it.
+  // Each table has its own branch number, since another table divides batches differently.
   const uint64_t fanout_;
   std::vector<std::shared_ptr<Route>> routes_;
-  otlp::Digest conditions_;  // It covers all routes that have been added.
+  otlp::Digest conditions_;  // A hash of the conditions of all added routes.
   const std::shared_ptr<RefusedRequests> refused_ = std::make_shared<RefusedRequests>();
 };
 

@@ -21,7 +21,7 @@ struct Call {
   std::string peer;
   std::map<std::string, std::string> dimensions;
   SteadyTime expires;
-  size_t counted_bytes = 0;  // The store has counted this much for it.
+  size_t counted_bytes = 0;  // The call's size as counted by the store.
 
   size_t text_bytes() const {
     size_t bytes = client.size() + server.size() + peer.size();

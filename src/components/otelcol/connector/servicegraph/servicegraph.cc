@@ -28,7 +28,7 @@ using otlp::Metric;
 using otlp::Temporality;
 
 struct Series {
-  std::string attributes;  // In an encoded NumberDataPoint.
+  std::string attributes;  // Encoded as fields of a NumberDataPoint.
   uint64_t start = 0;
   SteadyTime seen;
   int64_t total = 0;
@@ -65,7 +65,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     share_ = share;
     follow_join_senders(arguments);
     if (given_ && !differ_besides_output(*given_, arguments)) return {};
-    // The series begin anew, after what they have counted has gone on.
+    // New arguments restart the series, after their counts so far have been sent.
     retired_ = encode_all();
     arguments_ = arguments;
     arguments_.output = {};
@@ -237,7 +237,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     waiting_.emplace(std::move(key), std::move(call));
   }
 
-  // The other side of these sends no spans, or they got lost.
+  // Expires the calls whose other side sends no spans, or whose spans got lost.
   void expire() REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     if (now < expires_next_) return;  // Avoids searching a full store for each span.
@@ -304,9 +304,9 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     buckets_.record(series.server, shape_, call.server_seconds);
   }
 
-  // It sends with the lock, so that totals leave in the order in which they were read.
+  // The lock is held while sending, so that totals leave in the order in which they were read.
   void flush(Flush kind) override {
-    send_all(std::exchange(retired_, {}));  // Their update may also bring another tenant.
+    send_all(std::exchange(retired_, {}));  // An update that retires series may change the tenant.
     const MutexLock lock(mutex_);
     const SteadyTime now = options().clock.steady();
     expire();
@@ -405,16 +405,16 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   }
 
   SteadyTime flushed_;
-  Encoded retired_;  // Between configure() and on_configured().
+  Encoded retired_;  // Old series, kept from configure() to on_configured().
   Counter& dropped_;
   Counter& expired_;
   Counter& total_;
   Mutex mutex_;
-  std::optional<Arguments> given_ GUARDED_BY(mutex_);  // As they were written.
+  std::optional<Arguments> given_ GUARDED_BY(mutex_);  // The arguments as written.
   Arguments arguments_ GUARDED_BY(mutex_);
   HistogramShape shape_ GUARDED_BY(mutex_);
-  SteadyTime expires_next_ GUARDED_BY(mutex_);  // No call waits too long before that.
-  // By the trace, the client's span and the sender.
+  SteadyTime expires_next_ GUARDED_BY(mutex_);  // No call expires before this time.
+  // The incomplete calls, keyed by trace, client span and sender.
   std::map<std::string, Call> waiting_ GUARDED_BY(mutex_);
   std::map<std::string, SeriesMap> series_ GUARDED_BY(mutex_);  // The key is the sender.
   size_t waiting_bytes_ GUARDED_BY(mutex_) = 0;

@@ -97,7 +97,7 @@ class AttributeChoice {
     };
     if (has_expressions_) {
       TRY(const auto defaults, defaults_by_key(context));
-      // The data may name as many keys as it has attributes, so these aren't searched for each.
+      // The data may name as many keys as it has attributes, so a map avoids a search per key.
       std::map<std::string_view, const otlp::AnyValue*> values;
       for (const otlp::KeyValue& pair : attributes) values.try_emplace(pair.key, &pair.value);
       for (const auto& [key, otherwise] : defaults) take(key, values[key], *otherwise);
@@ -111,7 +111,7 @@ class AttributeChoice {
  private:
   struct Entry {
     AttributeArguments arguments;
-    ottl::ExpressionPointer keys;  // It is null if the arguments name the key.
+    ottl::ExpressionPointer keys;  // Null if the arguments name the key.
   };
 
   // The last entry that names a key decides on its default.

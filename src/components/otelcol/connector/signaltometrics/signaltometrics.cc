@@ -97,7 +97,7 @@ struct CompiledMetric {
   AttributeChoice attributes;
   HistogramShape shape;
   ottl::ExpressionPointer value;
-  ottl::ExpressionPointer count;  // Null: each counts once.
+  ottl::ExpressionPointer count;  // If null, each value counts once.
 
   static Result<CompiledMetric> create(Signal signal, Level level,
                                        const MetricArguments& arguments) {
@@ -171,7 +171,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const Program> program;  // Made by validate().
+  std::shared_ptr<const Program> program;  // validate() compiles the program.
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -226,7 +226,7 @@ struct Series {
   RecordedHistogram histogram;
   size_t charged_bytes = 0;
 
-  // Two values can stand for thousands of buckets, so these are charged before a point has them.
+  // Two values can span thousands of buckets, so the budget is charged before they are created.
   void charge_buckets(const HistogramShape& shape, otlp::RequestBudget& budget) {
     const size_t bytes = std::max(histogram.point_bytes(shape), charged_bytes);
     budget.add_written(bytes - std::exchange(charged_bytes, bytes));
@@ -278,12 +278,12 @@ class SignalToMetrics final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
         "signaltometricsconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Series> all;
-    Attributes attributes;  // Items reuse the list until a new series takes it.
+    Attributes attributes;  // Reused for each item until a new series keeps it.
     for (; !left.empty() && all.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;
       const Lazy<otlp::Resource>* seen = nullptr;
-      const Lazy<otlp::Resource>* resource = nullptr;  // What is made of it.
+      const Lazy<otlp::Resource>* resource = nullptr;  // The output resource made from `seen`.
       const auto see = [&](ottl::Context& context) -> Result<ottl::Verdict> {
         TRY(const bool holds, metric.conditions.holds(context, mode, tally));
         if (!holds || !metric.attributes.admits(attributes_of(context))) return ottl::Verdict::keep;
@@ -299,7 +299,7 @@ class SignalToMetrics final : public Processor<Arguments> {
           const auto chosen = resource_attributes(metric, context, instance);
           if (!chosen) return skip(chosen.error());
           seen = context.resource;
-          // Each has a place of its own, by which Regrouped tells them apart.
+          // Each resource gets its own address, by which Regrouped tells them apart.
           resource = context.scratch.make(Lazy<otlp::Resource>::create(context.scratch));
           resource->edit().attributes = *chosen;
         }
@@ -323,7 +323,7 @@ class SignalToMetrics final : public Processor<Arguments> {
     }
     size_t points = 0;
     for (const auto& [key, series] : all) {
-      if (series.metric == nullptr) continue;  // It has no value.
+      if (series.metric == nullptr) continue;  // The series has no value.
       add(series, made, edited.scratch());
       ++points;
     }

@@ -168,7 +168,7 @@ class SpanLogs final : public Processor<Arguments> {
     otlp::RequestBudget& budget_;
     Scratch scratch_{size_t{4} << 10};
     std::string record_;
-    std::string scope_;  // Encoded.
+    std::string scope_;  // The encoded scope.
     size_t size_ = 0;
   };
 

@@ -115,7 +115,7 @@ struct Arguments {
   bool enable_metrics_sampling_method = false;
   bool join_senders = false;
 
-  std::shared_ptr<const Program> program;  // Made by validate().
+  std::shared_ptr<const Program> program;  // validate() compiles the program.
 
   static constexpr auto schema() {
     using T = Arguments;

@@ -58,7 +58,7 @@ void Dimensions::add_to(otlp::Attributes& attributes,
   otlp::AttributesFiller filler(attributes, scratch);
   for (const Dimension& dimension : dimensions_) {
     if (dimension.glob) {
-      // The first place wins, so it is the last to be written.
+      // The first list of attributes takes precedence, so it is written last.
       for (const otlp::Attributes* place : std::views::reverse(places)) {
         for (const otlp::KeyValue& pair : *place) {
           if (dimension.glob->matches(pair.key)) filler.set(pair.key, pair.value);

@@ -39,7 +39,7 @@ class Dimensions {
   // Adds the value from the first place that has one.
   void add_to(otlp::Attributes& attributes, std::span<const otlp::Attributes* const> places,
               Scratch& scratch) const;
-  // These two say which attributes add_to() looks at. The globs stay its own.
+  // Both functions report the attributes that add_to() reads. This object still owns the globs.
   void add_names_to(otlp::UsedFields& used) const;
   void add_globs_to(std::vector<const SearchExpression*>& globs) const;
 

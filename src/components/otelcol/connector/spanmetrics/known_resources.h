@@ -11,7 +11,7 @@ namespace alloy::otelcol::spanmetrics {
 class KnownResources {
  public:
   struct Known {
-    ResourceMetrics* metrics = nullptr;  // Null until the caller has found them.
+    ResourceMetrics* metrics = nullptr;  // Null until the caller looks the metrics up.
     otlp::Digest attributes;
   };
 
@@ -22,7 +22,7 @@ class KnownResources {
     if (!sender.empty()) key.add(sender);
     return known_[key.add(encoded)];
   }
-  // Call it whenever the metrics of any resource go.
+  // Call this whenever the metrics of any resource are removed.
   void clear() { known_.clear(); }
 
  private:

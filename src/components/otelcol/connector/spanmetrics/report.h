@@ -15,10 +15,10 @@ class Report {
  public:
   struct Options {
     uint64_t time_unix_nano = 0;
-    size_t points_max = 0;  // Per batch.
-    bool is_last = false;   // The series end.
+    size_t points_max = 0;  // The most points per batch.
+    bool is_last = false;   // The series end with this report.
   };
-  // The arguments outlive it.
+  // The arguments must outlive the report.
   Report(const Arguments& arguments, Options options) : arguments_(arguments), options_(options) {}
 
   // Makes the next batch and returns the number of its points; 0: the report is complete. Series
@@ -43,9 +43,9 @@ class Report {
   const Options options_;
   Scratch scratch_;
   std::string batch_;
-  size_t points_ = 0;  // In the batch.
-  size_t bytes_ = 0;   // Their attributes have this size.
-  // Where the next batch begins: with the first resource and series that aren't below these.
+  size_t points_ = 0;  // The points in the current batch.
+  size_t bytes_ = 0;   // The size of the batch's point attributes.
+  // The next batch begins at the first resource and series whose hashes aren't below these.
   otlp::Digest resource_;
   Stage stage_ = Stage::calls;
   otlp::Digest series_;

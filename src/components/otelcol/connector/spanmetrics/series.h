@@ -17,10 +17,10 @@ namespace alloy::otelcol::spanmetrics {
 
 // The part that all series have. A series stands for one set of attributes.
 struct Series {
-  // In an encoded NumberDataPoint. Calls and durations with the same attributes share them.
+  // The attributes, encoded as in a NumberDataPoint. Calls and durations share equal ones.
   std::shared_ptr<const std::string> attributes;
   uint64_t start = 0;
-  std::unique_ptr<std::vector<std::string>> exemplars;  // Encoded; null if there are none.
+  std::unique_ptr<std::vector<std::string>> exemplars;  // The encoded exemplars, or null.
   bool is_overflow = false;                             // Stands for all series beyond the limit.
   bool was_sent = false;
   SteadyTime seen;
@@ -39,11 +39,11 @@ using SeriesMap = std::map<otlp::Digest, Kind>;
 // The series that spans with the same dimensions count for.
 struct SeriesOfSpan {
   CountSeries* calls = nullptr;
-  DurationSeries* durations = nullptr;  // Null if they are disabled.
+  DurationSeries* durations = nullptr;  // Null if histograms are disabled.
 };
 
 struct ResourceMetrics {
-  std::string resource;  // Encoded.
+  std::string resource;  // The encoded resource.
   SteadyTime seen;
   uint64_t last_use = 0;  // Rises with each use of any resource.
   SeriesMap<CountSeries> calls;

@@ -27,7 +27,7 @@ inline bool SpanReader::is_dimension(std::string_view key) const {
 MeasuredSpan SpanReader::read(std::string_view span, const otlp::Digest& around) {
   uint32_t code = 0;
   if (fields_.size() < span.size() + sizeof code) fields_.resize(span.size() + sizeof code);
-  // Whole fields say where they end, so different ones never make the same bytes.
+  // Encoded fields are self-delimiting, so different ones never concatenate to the same bytes.
   char* out = fields_.data() + sizeof code;
   MeasuredSpan measured{.dimensions = around};
   std::string_view trace_state;

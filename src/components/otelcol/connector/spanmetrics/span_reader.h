@@ -13,7 +13,7 @@
 namespace alloy::otelcol::spanmetrics {
 
 struct MeasuredSpan {
-  // Spans with the same one have the same dimensions. The opposite needn't be true.
+  // Spans with the same hash have the same dimensions. The opposite needn't be true.
   otlp::Digest dimensions;
   uint64_t nanoseconds = 0;
   uint64_t represented = 1;  // The number of spans that it stands for after sampling.
@@ -36,7 +36,7 @@ class SpanReader {
 
   std::shared_ptr<const Program> program_;
   otlp::UsedFields names_;
-  std::vector<const SearchExpression*> globs_;  // Those of the program.
+  std::vector<const SearchExpression*> globs_;  // The program owns the globs.
   std::string fields_;                          // Room for the fields that dimensions are made of.
 };
 

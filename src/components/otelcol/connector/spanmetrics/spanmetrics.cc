@@ -28,7 +28,7 @@ constexpr size_t spans_at_once = 32;
 // that they don't fill the queue of an exporter, which counts requests.
 constexpr size_t batch_points_min = 500;
 constexpr size_t batches_max = 100;
-// Looking up a series costs this much less of the budget than making it.
+// Looking up a series costs this many times less of the budget than creating it.
 constexpr size_t reads_per_copy = 16;
 
 using otlp::AnyValue;
@@ -72,7 +72,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     buckets_.clear();
     return {};
   }
-  // Series begin anew with other arguments, after what they have counted has gone on.
+  // New arguments restart the series, after their counts so far have been sent.
   void on_configured() override {
     FlushingProcessor::on_configured();
     send_retired();
@@ -91,8 +91,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   // The limit for all resources together. Names of spans may contain numbers, so that each name is
   // another series.
   static constexpr size_t series_max = 500'000;
-  static constexpr size_t bytes_max = size_t{512} << 20;  // For attributes and resources.
-  // Resources beyond the size of the cache stay until the next flush. With so many, input waits.
+  static constexpr size_t bytes_max = size_t{512} << 20;  // The limit for attributes and resources.
+  // Resources beyond the cache size stay until the next flush. Above this many, input waits.
   static constexpr size_t surplus_resources_max = 100'000;
 
   // All that is held, including the series that were removed since the last flush.
@@ -100,7 +100,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     size_t series = 0;
     size_t resources = 0;
     size_t bytes = 0;
-    size_t resource_bytes = 0;  // They are a part of `bytes`.
+    size_t resource_bytes = 0;  // The resources' share of `bytes`.
   };
   struct Retired {
     Arguments arguments;
@@ -216,7 +216,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
         uses_and_sizes.emplace_back(metrics.last_use, metrics.resource.size());
     }
     std::ranges::sort(uses_and_sizes, std::greater());
-    // Half of their room stays free for the resources that come until the next flush.
+    // Half of the memory for resources stays free for those that arrive before the next flush.
     const auto surplus =
         std::ranges::find_if(uses_and_sizes, [places = arguments_.resource_metrics_cache_size,
                                               room = resource_bytes_max_ / 2,
@@ -224,7 +224,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
           return --places < 0 || (bytes += each.second) > room;
         });
     if (surplus == uses_and_sizes.end()) return;
-    // Those that were used during the flush have counts that weren't sent.
+    // Resources that were used during the flush stay, because they have unsent counts.
     const uint64_t kept_from = std::min(surplus->first, uses_at_flush_) + 1;
     Counter& evicted = options().metrics.counter(
         "otelcol_connector_spanmetrics_evicted_series_total",
@@ -337,10 +337,10 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
       const Attributes attributes = joined(common, program.of_durations, places, scratch);
       found.durations = &series_of(metrics.durations, attributes, scratch, found.calls);
     }
-    // There is no end to the values beyond the limit.
+    // Overflow series aren't cached, since any number of dimension values lead to them.
     if (found.calls->is_overflow || (found.durations != nullptr && found.durations->is_overflow))
       return found;
-    // Not everything in the hash has to be a dimension: many can stand for one series.
+    // The hash may cover more than the dimensions, so many hashes can lead to one series.
     if (metrics.known.size() > metrics.size() + known_spare) metrics.known.clear();
     metrics.known.emplace(hash, found);
     return found;
@@ -387,7 +387,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   }
 
   void flush(Flush kind) override {
-    send_retired();  // The update that has retired them may also bring another tenant.
+    send_retired();  // The update that retired the series may also change the tenant.
     MutexLock lock(mutex_);
     known_resources_.clear();
     forget_old();
@@ -460,7 +460,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
   }
 
-  Retired retired_;  // Between configure() and on_configured().
+  Retired retired_;  // Old series, kept from configure() to on_configured().
   const std::string instance_;
   const size_t resource_bytes_max_ =
       bytes_of_share(options().services.find<MemoryBudget>(), {.parts = 4, .bytes_max = bytes_max});
@@ -472,12 +472,12 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   BucketRoom buckets_ GUARDED_BY(mutex_){options()};
   Sizes sizes_ GUARDED_BY(mutex_);
   SeriesShare share_ GUARDED_BY(mutex_);
-  uint64_t uses_ GUARDED_BY(mutex_) = 0;  // As in ResourceMetrics::last_use.
+  uint64_t uses_ GUARDED_BY(mutex_) = 0;  // The counter behind ResourceMetrics::last_use.
   uint64_t uses_at_flush_ GUARDED_BY(mutex_) = 0;
   Scratch scratch_of_series_ GUARDED_BY(mutex_){size_t{8} << 10};
   Scratch scratch_of_key_ GUARDED_BY(mutex_){size_t{4} << 10};
-  otlp::RequestBudget budget_ GUARDED_BY(mutex_);  // That of the batch that is being measured.
-  SteadyTime now_ GUARDED_BY(mutex_);              // That of the batch that is being measured.
+  otlp::RequestBudget budget_ GUARDED_BY(mutex_);  // The current batch's budget.
+  SteadyTime now_ GUARDED_BY(mutex_);              // The current batch's time.
   std::string encoded_ GUARDED_BY(mutex_);         // Room for the attributes of a new series.
 };
 

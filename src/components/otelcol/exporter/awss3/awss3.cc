@@ -58,7 +58,7 @@ struct Upload {
   Place place;
   Marshaler marshaler = Marshaler::otlp_json;
   ObjectNames names;
-  std::string compression;  // Empty: none.
+  std::string compression;  // Empty means no compression.
 };
 
 class BucketSender final : public PieceWriter {
@@ -143,7 +143,7 @@ class BucketSender final : public PieceWriter {
       request.headers.add("X-Amz-Storage-Class", uploader.storage_class);
     }
     const auto response = co_await client_->send(std::move(request), std::move(stop));
-    // The bucket or the right to write there may still come.
+    // No status is final, since the bucket or the permission to write may be created later.
     co_return judge_vendor_answer(response, {}, clock_.wall());
   }
 

@@ -11,11 +11,11 @@ namespace alloy::otelcol::exporter_awss3 {
 
 enum class Marshaler : unsigned char { otlp_json, otlp_proto, sumo_ic, body };
 
-// "unknown marshaler" for any other name.
+// Fails with "unknown marshaler" if the name isn't known.
 Result<Marshaler> parse_marshaler(std::string_view name);
-// The suffix of files: ".json"
+// Returns the suffix of file names, such as ".json".
 std::string_view suffix_of(Marshaler marshaler);
-// Kind invalid for telemetry that has no such form.
+// Fails with ErrorKind::invalid if the marshaler can't encode the telemetry.
 Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded,
                             OutputBudget& budget);
 

@@ -11,7 +11,7 @@
 namespace alloy::otelcol::exporter_awss3 {
 namespace {
 
-// Nine digits.
+// Returns a random number of nine digits.
 std::string make_number() {
   thread_local std::mt19937_64 random{std::random_device{}()};
   std::uniform_int_distribution<uint64_t> numbers(100'000'000, 999'999'999);

@@ -13,14 +13,14 @@ enum class UniqueName : unsigned char { number, uuid_v7 };
 
 struct ObjectNames {
   std::string base_prefix;
-  std::string partition_format;  // Directives of strftime.
+  std::string partition_format;  // A strftime format.
   TimeZonePointer zone;
   std::string file_prefix;
-  std::string suffix;  // ".json.gz"
+  std::string suffix;  // A file suffix such as ".json.gz".
   UniqueName unique_name = UniqueName::number;
 };
 
-// "base/prefix/year=2026/…/logs_123456789.json"; `kind` is "logs". Another one each time.
+// Returns a new name such as "base/prefix/year=2026/…/logs_123456789.json" for `kind` "logs".
 std::string make_object_name(const ObjectNames& names, std::string_view prefix,
                              std::string_view kind, WallTime now);
 

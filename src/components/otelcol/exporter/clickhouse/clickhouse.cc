@@ -35,7 +35,7 @@ class ClickHouseSender final : public PieceWriter {
     for (const size_t i : order_of_parts(rows, &Rows::value_type::encoded)) {
       if (rows[i].items == 0 || part++ < *request.parts_sent) continue;
       const auto refusal = co_await insert(static_cast<Table>(i), std::move(rows[i].encoded), stop);
-      // It can only be halved while nothing of it has arrived.
+      // A request can only be halved while the server has accepted no part of it.
       if (refusal && refusal->is_too_large && part == 1 && rows[i].items > 1) co_return refusal;
       if (!request.is_done_with_part(rows[i].items, refusal)) co_return refusal;
     }

@@ -39,8 +39,8 @@ struct PacketWriter {
   PacketWriter& client() { return text(client_name).number(1).number(0).number(protocol_revision); }
 };
 
-// An empty block has no table's name; the fields 1, "is an overflow", and 2, "bucket -1", which a 0
-// ends; and neither columns nor rows.
+// The bytes of an empty block: no table name, field 1 (is an overflow), field 2 (bucket -1), a 0
+// that ends the fields, and zero columns and rows.
 constexpr std::string_view empty_block("\0\1\0\2\xff\xff\xff\xff\0\0\0", 11);
 
 }  // namespace
@@ -71,7 +71,7 @@ std::string query_packets(std::string_view statement) {
 Result<std::optional<ServerPacket>> read_server_packet(std::string_view bytes) {
   ProtobufReader in(bytes);
   const auto text = [&] { return in.take(in.varint()); };
-  // The letters stand for a number, a text and a byte.
+  // In `fields`, 'n' skips a number, 't' a text and 'b' a byte.
   const auto skip = [&](std::string_view fields) {
     for (const char field : fields) {
       if (field == 'n') in.varint();

@@ -24,7 +24,7 @@ struct ServerPacket {
   enum class Kind : unsigned char { hello, exception, end_of_stream, other };
   Kind kind = Kind::other;
   size_t bytes = 0;
-  int32_t code = 0;  // This and the message belong to an exception.
+  int32_t code = 0;  // The code and the message are only set for an exception.
   std::string message = {};
 };
 

@@ -19,7 +19,7 @@ class Row : public DocumentWriter {
   void integer(std::string_view column, int64_t number) {
     value(column, AnyValue::integer(number));
   }
-  // JSON has no numbers for these, but ClickHouse reads them from texts.
+  // JSON has no numbers for NaN and infinity, but ClickHouse reads them from strings.
   void real(std::string_view column, double number) {
     if (std::isfinite(number)) return value(column, AnyValue::real(number));
     text(column, std::isnan(number) ? "nan" : number > 0 ? "inf" : "-inf");
@@ -197,7 +197,7 @@ bool add_rows(Row of_metric, const otlp::Metric& metric, TableRows& rows) {
   return fits;
 }
 
-// A metric without points has none.
+// A metric without points has no rows.
 template <class Item>
 bool has_rows(const otlp::Lazy<Item>& item) {
   bool has = !std::is_same_v<Item, otlp::Metric>;

@@ -54,7 +54,8 @@ class HttpServer final : public Server {
     const auto response = co_await poster_->send(
         {.url = url_, .body = statement, .content_type = "text/plain"}, std::move(stop));
     if (!response) co_return StatementFailure{.message = response.error().message()};
-    // An insert has no result, so a page is somebody else's answer.
+    // An insert has no result, so a response with a body comes from something other than
+    // ClickHouse.
     const bool is_strange = statement.starts_with("INSERT") && !trim(response->body).empty();
     if (response->is_success() && !is_strange) co_return std::nullopt;
     const auto code = parse_integer(response->headers.get("X-ClickHouse-Exception-Code"));
@@ -166,7 +167,7 @@ Result<std::unique_ptr<Server>> Server::create(const Address& address, const Arg
     return std::make_unique<TcpServer>(std::move(place), address.login, arguments.timeout,
                                        component.executor.blocking());
   }
-  // Otherwise, the status would be sent before a long statement fails.
+  // Without wait_end_of_query, the status would be sent before a long statement fails.
   HttpClientArguments client{.endpoint = fmt::format("{}://{}/?wait_end_of_query=1",
                                                      address.tls ? "https" : "http", address.host),
                              .tls = address.tls,

@@ -13,22 +13,22 @@
 
 namespace alloy::otelcol::exporter_clickhouse {
 
-// Has what the endpoint and the other arguments say together.
+// The connection settings, merged from the endpoint and the other arguments.
 struct Address {
   bool is_http = false;
-  std::string host;  // It may have a port.
+  std::string host;  // The host may include a port.
   std::optional<TlsClientArguments> tls;
   Login login;
   std::string database;
-  std::map<std::string, std::string> settings;  // They apply to inserts.
+  std::map<std::string, std::string> settings;  // The settings for inserts.
   std::vector<std::string> ignored;             // These parameters are for the Collector's driver.
 };
 Result<Address> address_of(const Arguments& arguments);
 
 struct StatementFailure {
-  int32_t code = 0;  // It is ClickHouse's, or 0 if the server hasn't answered.
+  int32_t code = 0;  // ClickHouse's error code, or 0 if it has sent none.
   std::string message;
-  bool is_too_large = false;  // A proxy has said so.
+  bool is_too_large = false;  // A proxy has refused the request as too large.
 };
 
 class Server {

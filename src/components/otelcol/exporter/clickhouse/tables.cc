@@ -8,7 +8,7 @@
 namespace alloy::otelcol::exporter_clickhouse {
 namespace {
 
-// Has the columns of one type, with blanks between their names.
+// A group of columns of one type, whose names are separated by blanks.
 struct Columns {
   std::string_view type;
   std::string_view names;
@@ -188,7 +188,7 @@ std::vector<std::string> create_statements(Table table, const Address& address,
   }
   statements.push_back(create_table(full_name(address, name), layout_of(table), arguments));
   if (table != Table::traces) return statements;
-  // Grafana and Jaeger look up the time of a trace there before they read its spans.
+  // Grafana and Jaeger look up a trace's time in this table before they read its spans.
   const std::string times = full_name(address, name + "_trace_id_ts");
   statements.push_back(create_table(times,
                                     {.columns = {{"String", "TraceId"}, {"DateTime", "Start End"}},

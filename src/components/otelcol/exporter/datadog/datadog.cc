@@ -35,10 +35,10 @@ std::string url_of(const std::string& endpoint, std::string_view prefix, const s
   return url.contains("://") ? url : "https://" + url;
 }
 
-// The host of what comes first.
+// Returns the host of the request's first resource.
 std::string first_host(const ExportRequest& request) {
   Scratch scratch;
-  // Resources stand at the same place in each signal.
+  // Resources are encoded alike in all signals, so any request can be read as logs.
   const otlp::Lazy<otlp::Telemetry<otlp::LogRecord>> telemetry(request.encoded, scratch);
   for (const auto& resource : telemetry.read().resources) {
     return host_of(resource.read().resource.read().attributes);
@@ -46,8 +46,8 @@ std::string first_host(const ExportRequest& request) {
   return {};
 }
 
-// Counters rise once only, so what a request has become is kept until it is through, also across a
-// reload.
+// Converting a counter twice would lose its increase, so a request's payloads are kept until they
+// are sent, even across a reload.
 struct OpenConversions {
   Mutex mutex;
   std::deque<std::pair<size_t, std::shared_ptr<const Payloads>>> by_hash GUARDED_BY(mutex);
@@ -98,7 +98,7 @@ class DatadogSender final : public PieceWriter {
       const bool may_be_halved =
           refusal && (refusal->is_too_large || refusal->code == StatusCode::resource_exhausted);
       if (may_be_halved && *request.parts_sent == 0 && payload.items > 1) {
-        // Its halves are converted anew.
+        // The request's halves will be converted again, so the counters are rolled back.
         parts_.deltas->undo(made->changes);
         forget(request);
         co_return refusal;
@@ -143,7 +143,7 @@ class DatadogSender final : public PieceWriter {
   }
 
  private:
-  // Nothing if Datadog took it.
+  // Returns nothing if Datadog accepted the payload.
   Task<std::optional<Refusal>> post(const std::string* url, const Payload* payload,
                                     StopToken stop) {
     net::Request request{.method = "POST",

@@ -1,4 +1,4 @@
-// Counters that only rise, as Datadog wants them: how much since the last time.
+// Turns cumulative counters into the increases since their last point, as Datadog wants them.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace alloy::otelcol::exporter_datadog {
 
-// From any thread.
+// The class is thread-safe.
 class Deltas {
  public:
   Deltas(Clock& clock, MetricRegistry& metrics, MemoryBudget* memory);
@@ -21,7 +21,7 @@ class Deltas {
     enum class Kind : unsigned char {
       rise,
       first,  // The counter is new or was reset.
-      late,   // Not newer than what was there before, or there is no room for the counter.
+      late,   // The point isn't newer than the last one, or there is no room for the counter.
     };
     Kind kind = Kind::first;
     double value = 0;
@@ -31,10 +31,10 @@ class Deltas {
     uint64_t time = 0;
     double value = 0;
   };
-  // What series were before take() has changed them, in the order of the calls.
+  // The states of series before take() changed them, in the order of the calls.
   using Changes = std::vector<std::pair<otlp::Digest, Last>>;
 
-  // Times are Unix nanoseconds; `start` 0: the counter doesn't tell.
+  // Times are Unix nanoseconds. A `start` of 0 means that it is unknown.
   Answer take(std::string_view series, uint64_t start, uint64_t time, double value,
               Changes& changes);
   void undo(const Changes& changes);

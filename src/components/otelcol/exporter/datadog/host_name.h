@@ -8,10 +8,10 @@
 
 namespace alloy::otelcol::exporter_datadog {
 
-// From any thread.
+// The class is thread-safe.
 class HostName {
  public:
-  // `name` if it is given. A machine of AWS is called by its id, for which it may take so long.
+  // Uses `name` if it is given. An AWS machine is named by its id, if found within the timeout.
   HostName(std::string name, Duration detection_timeout, const Options& component)
       : name_(std::move(name)), timeout_(detection_timeout), component_(component) {}
 

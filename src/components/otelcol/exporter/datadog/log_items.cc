@@ -136,7 +136,7 @@ void LogItem::add_ids(std::string_view trace_hex, std::string_view span_hex) {
   }
 }
 
-// Some names mean the same to Datadog.
+// Adds an attribute of the record. Datadog treats some names as synonyms.
 void LogItem::take_record_attribute(const otlp::KeyValue& pair) {
   std::string name;
   for (const char c : pair.key) {

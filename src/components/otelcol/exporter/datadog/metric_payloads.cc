@@ -25,7 +25,7 @@ constexpr PayloadForm series_form = {.path = "/api/v2/series",
                                      .closing = "]}",
                                      .bytes_max = (5 << 20) - 1,
                                      .packed_bytes_max = 512'000};
-// A message without a frame. The limits are those of Datadog's agent.
+// Sketches need no opening or closing bytes. The limits are those of Datadog's agent.
 constexpr PayloadForm sketches_form = {.path = "/api/beta/sketches",
                                        .content_type = "application/x-protobuf",
                                        .opening = "",

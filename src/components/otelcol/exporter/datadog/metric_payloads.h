@@ -11,7 +11,7 @@ namespace alloy::otelcol::exporter_datadog {
 
 struct MetricContext {
   std::string host;            // The host of metrics that have none.
-  uint64_t running_since = 0;  // This program, in Unix nanoseconds.
+  uint64_t running_since = 0;  // The program's start, in Unix nanoseconds.
 };
 
 // Counters change `deltas`, so the same telemetry must not be converted twice. They are put

@@ -16,8 +16,8 @@ struct PayloadForm {
   std::string_view opening;
   std::string_view separator;
   std::string_view closing;
-  size_t bytes_max;         // Of a body.
-  size_t packed_bytes_max;  // Of a body after its compression.
+  size_t bytes_max;         // The size limit of an uncompressed body.
+  size_t packed_bytes_max;  // The size limit of a compressed body.
 };
 
 class PayloadPacker {
@@ -34,8 +34,8 @@ class PayloadPacker {
 
   const PayloadForm form_;
   OutputBudget& budget_;
-  std::string items_;         // Each with a separator behind it.
-  std::vector<size_t> ends_;  // Where each of them ends.
+  std::string items_;         // The encoded items, each followed by a separator.
+  std::vector<size_t> ends_;  // The end offset of each item.
   std::vector<Payload> payloads_;
 };
 

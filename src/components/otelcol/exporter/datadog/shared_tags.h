@@ -27,7 +27,7 @@ class SharedTags {
  private:
   struct Tag {
     const otlp::AnyValue* value = nullptr;
-    size_t begin = 0;  // In `encoded_`.
+    size_t begin = 0;  // The tag's offset in `encoded_`.
     size_t end = 0;
   };
 

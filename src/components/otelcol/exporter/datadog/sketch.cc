@@ -9,9 +9,9 @@ namespace {
 constexpr double gamma = 1 + 2.0 / 128;
 constexpr double value_min = 1e-9;
 constexpr int key_infinite = (1 << 15) - 1;
-// Buckets of the agent count up to this; larger ones are there several times.
+// The agent's buckets count up to this value. A bucket with more is written several times.
 constexpr uint64_t bucket_count_max = 65535;
-// Beyond so many values buckets tell only how they are spread: a message has room for no more.
+// A message has no room for more values. Beyond this, buckets only keep their proportions.
 constexpr double values_max = 4096.0 * bucket_count_max;
 
 double log_gamma(double value) {
@@ -53,7 +53,7 @@ void Sketch::add(double lower, double upper, uint64_t count) {
   const int last = key_of(upper);
   // Two bounds can span 65,000 buckets. Each costs time, even if it stays empty.
   if (!budget_.take(static_cast<size_t>(std::max(last - first, 0)))) return;
-  // Each bucket gets what lies below its end, less what the ones before have.
+  // Each bucket gets the values below its upper bound, minus those given to earlier buckets.
   uint64_t given = 0;
   for (int key = first; key < last && given < count; ++key) {
     const double share = (begin_of(key + 1) - lower) / (upper - lower);

@@ -25,7 +25,7 @@ class Sketch {
   void set_min(double value) { min_ = value; }
   void set_max(double value) { max_ = value; }
 
-  // datadog.agentpayload.SketchPayload.Sketch.Dogsketch
+  // Encodes a datadog.agentpayload.SketchPayload.Sketch.Dogsketch.
   ProtobufWriter message(int64_t unix_seconds) const;
 
   // The number of a value's bucket, and where a bucket begins.

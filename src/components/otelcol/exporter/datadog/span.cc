@@ -28,7 +28,7 @@ std::string json_attributes(const otlp::Attributes& attributes) {
   return json;
 }
 
-// Datadog's names for what HTTP's conventions call otherwise; empty for what spans have apart.
+// Returns Datadog's name for an attribute, or "" if spans have a field of their own for it.
 std::string meta_name(std::string_view attribute) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 11> names = {
       {{"client.address", "http.client_ip"},

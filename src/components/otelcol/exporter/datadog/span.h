@@ -1,4 +1,4 @@
-// Spans in Datadog's words: an operation, the resource that it worked on, tags and numbers
+// Spans in Datadog's model: an operation, the resource that it worked on, tags and numbers
 // (docs.datadoghq.com/opentelemetry/mapping/semantic_mapping).
 #pragma once
 
@@ -14,7 +14,7 @@ namespace alloy::otelcol::exporter_datadog {
 
 struct DatadogSpan {
   std::string service;
-  std::string name;  // "http.server.request"
+  std::string name;  // The operation, such as "http.server.request".
   std::string resource;
   std::string type;
   std::string kind;
@@ -24,10 +24,10 @@ struct DatadogSpan {
   uint64_t start = 0;
   uint64_t duration = 0;
   bool is_error = false;
-  bool is_top_level = false;  // An entry into its service.
+  bool is_top_level = false;  // The span is an entry point of its service.
   bool is_measured = false;
   SharedTags::Own meta;
-  const SharedTags* of_resource = nullptr;  // These count where `meta` lacks their names.
+  const SharedTags* of_resource = nullptr;  // The resource's tags, which `meta` overrides.
   std::map<std::string, double, std::less<>> metrics;
 
   std::string tag(std::string_view key) const {
@@ -42,7 +42,7 @@ struct DatadogSpan {
     for (const auto& [key, value] : metrics) sum += 2 * sizeof key + key.size();
     return sum + of_resource->bytes();
   }
-  // datadog.trace.Span
+  // Encodes the span as a datadog.trace.Span.
   std::string message() const;
 };
 
@@ -51,7 +51,7 @@ struct DatadogSpan {
 struct SpanResource {
   SpanResource(const otlp::Attributes& resource, Scratch& scratch);
 
-  const otlp::Attributes attributes;  // The names that each span takes from them are cut.
+  const otlp::Attributes attributes;  // The names that spans take from here are truncated.
   std::map<std::string_view, const otlp::AnyValue*> by_key;
   const SharedTags tags;
 };
@@ -60,7 +60,7 @@ struct SpanResource {
 DatadogSpan datadog_span(const otlp::Span& span, const SpanResource& resource,
                          const otlp::Scope& scope, const TraceArguments& arguments);
 
-// In the form that Datadog gives to names of services and values of tags.
+// Normalizes a text as Datadog does for service names and tag values.
 std::string normalized_tag(std::string_view text, size_t length_max = 200);
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -12,7 +12,7 @@ struct SpanResource;
 
 inline constexpr size_t resource_length_max = 5000;
 
-// Looks at the span first, then at what it belongs to.
+// Looks up attributes in the span first, then in its resource.
 class SpanLookup {
  public:
   SpanLookup(const otlp::Span& span, const SpanResource& resource)
@@ -27,13 +27,13 @@ class SpanLookup {
   const SpanResource& resource_;
 };
 
-std::string_view kind_name(uint32_t kind);  // "server"
+std::string_view kind_name(uint32_t kind);  // Returns a name such as "server".
 std::string operation_name(const SpanLookup& lookup, const otlp::Scope& scope,
                            const TraceArguments& arguments);
 std::string resource_name(const SpanLookup& lookup, const TraceArguments& arguments);
 std::string span_type(const SpanLookup& lookup);
 
-// The statement with "?" in place of what was in it.
+// Returns the SQL statement with "?" in place of its literals.
 std::string without_literals(std::string_view sql);
 
 }  // namespace alloy::otelcol::exporter_datadog

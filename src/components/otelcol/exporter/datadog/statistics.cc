@@ -168,7 +168,7 @@ void Statistics::add(const Sender& sender, const DatadogSpan& span) {
   (span.is_error ? group.failures : group.successes).add(span.duration);
 }
 
-// pb.ClientGroupedStats
+// Writes a group as Datadog's pb.ClientGroupedStats.
 void Statistics::write_group(const GroupKey& key, const Group& group, std::string& out) {
   PackWriter pack(out);
   const auto text = [&](std::string_view name, std::string_view value) {
@@ -218,7 +218,7 @@ std::vector<Payload> Statistics::take() {
     text("AgentVersion", program_version_);
     pack.text("ClientComputed");
     pack.boolean(false);
-    // Other payloads go on with the same ten seconds.
+    // Other payloads may cover the same ten seconds.
     pack.text("SplitPayload");
     pack.boolean(true);
     pack.text("Stats");

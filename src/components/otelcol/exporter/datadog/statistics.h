@@ -15,7 +15,7 @@ namespace alloy::otelcol::exporter_datadog {
 class DurationSketch {
  public:
   void add(uint64_t nanoseconds);
-  std::string message() const;  // DDSketch
+  std::string message() const;  // Encodes a DDSketch message.
 
  private:
   std::map<int32_t, double> counts_;

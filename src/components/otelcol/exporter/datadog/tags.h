@@ -12,9 +12,9 @@ namespace alloy::otelcol::exporter_datadog {
 std::string attribute_text(const otlp::Attributes& attributes, std::string_view name);
 // Empty if the attributes name no host.
 std::string host_of(const otlp::Attributes& resource);
-// "env:prod", "service:web"
+// Returns the resource's tags, such as "env:prod" and "service:web".
 std::vector<std::string> tags_of(const otlp::Attributes& resource);
-// Tags of containers, which traces have apart.
+// Returns the container tags, which traces carry separately.
 std::vector<std::pair<std::string, std::string>> container_tags_of(
     const otlp::Attributes& resource);
 

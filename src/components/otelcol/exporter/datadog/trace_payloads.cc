@@ -81,7 +81,7 @@ class TraceWriter {
     std::string message;
     size_t spans = 0;
   };
-  // Several for a trace that is too large for one request; none if a sampler doesn't want it.
+  // Returns several chunks if a trace is too large for one request, and none if it is sampled out.
   static std::vector<Chunk> write_chunks(Trace& trace);
 
   const TraceArguments& arguments_;

@@ -1,4 +1,4 @@
-// Telemetry as a line an item.
+// Formats telemetry as one line per item.
 #include <algorithm>
 #include <cmath>
 

@@ -43,7 +43,7 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-// The contents of a batch, from the outside to the inside.
+// The numbers of resources and metrics in a batch.
 struct Counts {
   size_t resources = 0;
   size_t metrics = 0;
@@ -67,7 +67,7 @@ enum class Verbosity : uint8_t { basic, normal, detailed };
 struct Setup {
   Verbosity verbosity = Verbosity::basic;
   std::shared_ptr<Sampler> sampler;
-  std::vector<std::shared_ptr<StreamOutput>> outputs;  // Empty: the program's log.
+  std::vector<std::shared_ptr<StreamOutput>> outputs;  // If empty, the program's log is used.
 };
 
 class Input final : public ExportedReceiver<otlp::Batch> {
@@ -125,20 +125,20 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     }
   }
 
-  // All fields are numbers.
+  // All values in `fields` must be numbers.
   void print(const Setup& setup, std::string_view message, std::initializer_list<LogField> fields) {
     if (!setup.sampler->lets_through(message, clock_.steady())) return;
     if (setup.outputs.empty()) return logger_.info(message, fields);
     std::string line(message);
     for (const LogField& field : fields) {
-      std::string name(field.key);  // With blanks, as only a log's keys must have none.
+      std::string name(field.key);  // Only log keys need underscores instead of blanks.
       std::ranges::replace(name, '_', ' ');
       line += fmt::format("{}\"{}\": {}", line.size() == message.size() ? "\t{" : ", ", name,
                           std::get<uint64_t>(field.value));
     }
     line += fields.size() == 0 ? "\n" : "}\n";
     for (const auto& output : setup.outputs) {
-      // The log goes there too, and shows references instead of their values. The fields are ours.
+      // Like the log, the standard streams mask the values of references. Counts need no masking.
       if (stored_ != nullptr && output->is_standard() && fields.size() == 0)
         (void)output->write_or_skip(stored_->masked(line));
       else
@@ -148,7 +148,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
 
   const Logger logger_;
   Clock& clock_;
-  const outgoing::StoredData* const stored_;  // It may be null.
+  const outgoing::StoredData* const stored_;  // Null if there is no storage.
   const OutputLimits limits_;
   LiveDebugging::Channel channel_;
   ExporterMetrics metrics_;

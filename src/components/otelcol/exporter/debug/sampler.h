@@ -10,7 +10,7 @@
 
 namespace alloy::otelcol::exporter_debug {
 
-// From any thread.
+// The class is thread-safe.
 class Sampler {
  public:
   // `thereafter` of 0 lets no more through.

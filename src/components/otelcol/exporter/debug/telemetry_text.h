@@ -14,7 +14,7 @@ inline constexpr std::string_view rest_too_long = "The rest is too long to be sh
 
 // A line for each span, data point or log record.
 std::string brief_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);
-// All there is, on many lines.
+// Returns all fields of the telemetry, on many lines.
 std::string full_text(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_debug

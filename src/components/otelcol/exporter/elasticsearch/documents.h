@@ -7,7 +7,7 @@
 
 namespace alloy::otelcol::exporter_elasticsearch {
 
-// Says where a document goes. The parts are empty unless it is a data stream, which documents name.
+// A document's index. The other fields are only set for a data stream, which documents name.
 struct Destination {
   std::string index;
   std::string type = {};

@@ -88,7 +88,7 @@ class ElasticsearchMapping final : public DocumentMapping {
     document.json = otel_document(origin, span, destination);
     if (!documents.add(std::move(document))) return false;
     if (span.events.empty()) return true;
-    // Each event reads all of the origin, even if repeated keys leave little of it in the document.
+    // Each event is charged for its resource and scope, even if duplicate keys shrink its document.
     const size_t bytes_min =
         (otlp::bytes_of(origin.resource.attributes) + otlp::bytes_of(origin.scope.attributes)) / 2;
     return std::ranges::all_of(span.events, [&](const auto& event) {

@@ -60,7 +60,7 @@ class FaroSender final : public PieceWriter {
     co_return std::nullopt;
   }
 
-  // Nothing if the collector took it.
+  // Returns nothing if the collector accepted the payload.
   Task<std::optional<Refusal>> post(const std::string* payload, const otlp::ClientContext* client,
                                     StopToken stop) {
     const auto response = co_await poster_->send(

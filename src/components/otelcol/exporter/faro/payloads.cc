@@ -32,7 +32,7 @@ void add_members(const Pairs& pairs, std::initializer_list<Member> members, Json
   for (const auto& [name, source] : members) out.optional_text(name, value_of(pairs, source));
 }
 
-// All that begin so, without the beginning.
+// Returns the pairs whose names begin with `prefix`, with the prefix removed.
 JsonObject with_prefix(const Pairs& pairs, std::string_view prefix) {
   JsonObject object;
   for (const auto& [name, value] : pairs) {
@@ -80,7 +80,7 @@ JsonList integrations_of(const std::string& list) {
   return integrations;
 }
 
-// A list in one text, or fields for each: browser_brand_0_brand, browser_brand_0_version.
+// Browser brands come as one text, or as fields: browser_brand_0_brand, browser_brand_0_version.
 std::string brands_of(const Pairs& pairs) {
   if (const auto found = pairs.find("browser_brands"); found != pairs.end())
     return json_string(found->second);
@@ -257,7 +257,7 @@ Result<std::string> item_of(Kind kind, const Pairs& pairs) {
   return item.json();
 }
 
-// The items of each meta, in the order in which they came.
+// Groups items by their Faro `meta` object, in the order in which they came.
 class Grouped {
  public:
   explicit Grouped(OutputBudget& budget) : budget_(budget) {}
@@ -288,12 +288,12 @@ class Grouped {
 
  private:
   struct Group {
-    std::string_view meta;  // In places_.
+    std::string_view meta;  // Points to a key of places_.
     std::array<std::string, list_names.size()> lists;
     size_t items = 0;
   };
   OutputBudget& budget_;
-  std::map<std::string, size_t> places_;  // In groups_, by meta.
+  std::map<std::string, size_t> places_;  // The index in groups_ for each meta.
   std::vector<Group> groups_;
 };
 

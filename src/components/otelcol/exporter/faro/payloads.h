@@ -21,7 +21,7 @@ struct FaroPayload {
 struct FaroPayloads {
   std::vector<FaroPayload> payloads;
   size_t refused = 0;   // Log records that are no telemetry of Faro.
-  std::string problem;  // The reason for dropping the last of them.
+  std::string problem;  // Why the last refused record was dropped.
 };
 
 // Creates payloads from logfmt lines as Faro receivers write them.

@@ -76,7 +76,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   TelemetryFiles files_;
 };
 
-// A copy opens no file, since it would empty that of the component that runs.
+// A trial copy only checks the path: opening it would empty the running component's file.
 Result<> check_path(const Arguments& arguments) {
   if (arguments.has_groups()) return {};
   std::error_code ignored;
@@ -129,7 +129,7 @@ class FileExporter final : public ComponentWith<Arguments, ConsumerExports> {
   }
 
  private:
-  static constexpr Duration idle_interval = 1min;  // Until the arguments are looked at again.
+  static constexpr Duration idle_interval = 1min;  // How often arguments are rechecked.
 
   Task<> sync() {
     const auto synced = co_await run_blocking(options().executor.blocking(),

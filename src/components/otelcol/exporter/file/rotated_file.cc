@@ -25,7 +25,7 @@ const TimeLayout& backup_time() {
 std::unexpected<Error> system_failure(std::string_view action, std::string_view path) {
   const int code = errno;
   const bool is_full = code == ENOSPC || code == EDQUOT || code == EFBIG;
-  // A sender may call its group what no file can be called.
+  // A sender may choose a group name that isn't a valid file name.
   const bool is_invalid = code == ENAMETOOLONG || code == EISDIR;
   return fail(fmt::format("{} {}: {}", action, path, std::generic_category().message(code)),
               is_full      ? ErrorKind::full
@@ -147,7 +147,7 @@ Result<> RotatedFile::put_aside() {
   const int64_t now =
       std::chrono::duration_cast<std::chrono::milliseconds>(clock_.wall().time_since_epoch())
           .count();
-  // Several a millisecond are numbered on: none may replace another.
+  // If the name is taken, the next millisecond is tried, so that no backup replaces another.
   for (int64_t time = now; time < now + names_max; ++time) {
     const std::string text =
         backup_time().format({.seconds = time / 1000,

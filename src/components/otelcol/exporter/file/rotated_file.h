@@ -1,4 +1,4 @@
-// A file that records are added to, each as a whole, and that is put aside when it is full.
+// A file to which whole records are appended, and which is rotated when it is full.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +18,12 @@ namespace alloy::otelcol::exporter_file {
 // names contain the time: out-2026-01-31T12-00-00.000-size.json beside out.json.
 struct Rotation {
   uint64_t bytes_max = 0;
-  int64_t days_max = 0;     // 0: any age.
-  int64_t backups_max = 0;  // 0: any number.
+  int64_t days_max = 0;     // 0 means no age limit.
+  int64_t backups_max = 0;  // 0 keeps all rotated files.
   bool uses_local_time = false;
 };
 
-// Not for several threads at once.
+// The class isn't thread-safe.
 class RotatedFile {
  public:
   enum class Start : uint8_t { empty, append };
@@ -36,8 +36,8 @@ class RotatedFile {
 
   // After an error nothing of the record is in the file. A pipe gets the rest of it later.
   Result<> write(std::string_view record);
-  // Descriptors of what the disk may not have yet: of this file, and of those that were put aside.
-  // The caller syncs and closes them, elsewhere, while this one is written to.
+  // Returns the descriptors of this file and of rotated files that may have unsynced data. The
+  // caller syncs and closes them elsewhere, while writing continues.
   std::vector<int> take_unsynced();
 
   void set_rotation(std::optional<Rotation> rotation) { rotation_ = rotation; }
@@ -48,7 +48,7 @@ class RotatedFile {
       : path_(std::move(path)), rotation_(rotation), clock_(clock) {}
 
   Result<> open_file(Start start);
-  // Blocks if others that were put aside still wait for take_unsynced().
+  // Rotates the file. Blocks if earlier rotated files still wait for take_unsynced().
   Result<> put_aside();
   void remove_old() const;
 
@@ -56,13 +56,13 @@ class RotatedFile {
   std::optional<Rotation> rotation_;
   Clock& clock_;
   int file_ = -1;
-  std::optional<StreamOutput> stream_;  // It is set if the file is a pipe or a terminal.
+  std::optional<StreamOutput> stream_;  // Set if the file is a pipe or a terminal.
   uint64_t size_ = 0;
   bool is_synced_ = true;
-  std::vector<int> put_aside_;  // Not synced yet.
+  std::vector<int> put_aside_;  // Rotated files that aren't synced yet.
 };
 
-// Makes the disk have what was written to the file, and closes it. Blocks.
+// Syncs the file to disk and closes it. The call blocks.
 Result<> sync_and_close(int file);
 
 }  // namespace alloy::otelcol::exporter_file

@@ -111,7 +111,7 @@ void TelemetryFiles::close() {
   is_open_ = false;
 }
 
-// Whatever a sender calls its group, the file has the beginning and the end that the user wrote.
+// The path keeps the configured prefix and suffix for any group name that a sender chooses.
 Result<std::string> TelemetryFiles::path_of(std::string_view group) const {
   const size_t star = arguments_.path.find('*');
   const std::string prefix = arguments_.path.substr(0, star);
@@ -202,11 +202,11 @@ Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) 
       outcome.written += items;
     } else {
       outcome.failed += items;
-      // One for which trying again may help comes first.
+      // A retryable error takes precedence.
       if (!problem || problem->kind() == ErrorKind::invalid) problem = result.error();
     }
   }
-  // A source with a delivery comes again for the groups that a full disk has refused.
+  // A source with a Delivery retries the groups that a full disk has refused.
   const bool comes_again = problem && batch.delivery && problem->kind() == ErrorKind::full;
   if (comes_again || (problem && outcome.written == 0)) return std::unexpected(*std::move(problem));
   if (problem) outcome.problem = problem->message();

@@ -14,23 +14,23 @@
 
 namespace alloy::otelcol::exporter_file {
 
-// From any thread.
+// The class is thread-safe.
 class TelemetryFiles {
  public:
   explicit TelemetryFiles(Clock& clock) : clock_(clock) {}
 
-  // Opens the file, if it is one. After an error all is as it was.
+  // Opens the file, unless there is one per group. After an error, nothing has changed.
   Result<> configure(const Arguments& arguments);
 
   struct Outcome {
-    size_t written = 0;  // Items.
+    size_t written = 0;  // The number of items written.
     size_t dropped = 0;  // Items of resources without a group.
     size_t failed = 0;   // Items of groups whose file couldn't be written while others could.
     std::string problem;
   };
   // Fails if nothing of the batch was written that should have been.
   Result<Outcome> write(const otlp::Batch& batch);
-  // Makes the disk have what was written. Blocks, but no one who writes.
+  // Syncs the written data to disk. This blocks the caller, but not the writers.
   Result<> sync();
   void close();
 

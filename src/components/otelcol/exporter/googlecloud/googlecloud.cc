@@ -121,7 +121,7 @@ class GoogleSender final : public PieceWriter {
     co_return project_;
   }
 
-  // Each metric once. One that can't be described is sent all the same.
+  // Describes each metric once. A metric whose description fails is still sent.
   Task<> describe_metrics(std::vector<MetricDescriptor> descriptors, StopToken stop) {
     constexpr size_t described_max = 100'000;
     for (const MetricDescriptor& descriptor : descriptors) {

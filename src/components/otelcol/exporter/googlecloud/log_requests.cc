@@ -48,7 +48,7 @@ uint32_t number_of_severity(std::string_view text) {
                                                                             {"fatal", 21}}};
   for (const auto& [word, number] : known) {
     if (name == word) return number;
-    // OpenTelemetry has four of each: "info3".
+    // OpenTelemetry has four grades of each severity, such as "info3".
     if (name.size() == word.size() + 1 && name.starts_with(word) && name.back() >= '2' &&
         name.back() <= '4') {
       return number + static_cast<uint32_t>(name.back() - '1');
@@ -57,7 +57,7 @@ uint32_t number_of_severity(std::string_view text) {
   return 0;
 }
 
-// google.logging.type.LogSeverity
+// Converts a severity number to a google.logging.type.LogSeverity.
 uint32_t severity_of(uint32_t number) {
   if (number == 0 || number > 24) return 0;
   if (number <= 8) return 100;
@@ -71,7 +71,7 @@ uint32_t severity_of(uint32_t number) {
 
 std::string struct_bytes(const otlp::Attributes& map);
 
-// google.protobuf.Value, where a zero has to be written, too.
+// Encodes a google.protobuf.Value, in which even a zero has to be written.
 std::string value_bytes(const AnyValue& value) {
   std::string message;
   switch (value.kind()) {
@@ -104,7 +104,7 @@ std::string value_bytes(const AnyValue& value) {
   return message;
 }
 
-// google.protobuf.Struct
+// Encodes a map as a google.protobuf.Struct.
 std::string struct_bytes(const otlp::Attributes& map) {
   std::string message;
   for (const otlp::KeyValue& pair : map) {
@@ -204,7 +204,7 @@ Result<ProtobufWriter> entry_frame(const otlp::LogRecord& record, const std::str
   return entry;
 }
 
-// A text that is too long for one entry goes into several that know of each other.
+// A text that is too long for one entry is split into several linked entries.
 bool add_text_entries(const ProtobufWriter& frame, std::string_view text, const std::string& uid,
                       OutputList<std::string>& entries) {
   const size_t room = entry_bytes_max - std::min(entry_bytes_max / 2, frame.bytes().size());

@@ -87,7 +87,8 @@ std::string managed_name(const otlp::Metric& metric, std::string_view part,
 // Google refuses a second point of a series at the same time, so each is described once.
 void add_managed_metrics(const otlp::Telemetry<otlp::Metric>& metrics,
                          const ManagedPrometheusArguments& arguments, Scratch& scratch) {
-  std::map<std::string_view, std::set<std::string_view>> described;  // Both are encoded.
+  // Encoded scopes by encoded resource.
+  std::map<std::string_view, std::set<std::string_view>> described;
   for (const auto& resource : metrics.resources) {
     const auto [scopes, is_new] = described.try_emplace(resource.read().resource.encoded());
     uint64_t latest = 0;

@@ -19,7 +19,7 @@ namespace {
 constexpr size_t series_of_request_max = 200;
 constexpr std::string_view boolean_unit = "{gcp.BOOL}";
 
-// google.api.MetricDescriptor
+// The values are those of google.api.MetricDescriptor.
 enum class MetricKind : uint8_t { gauge = 1, delta = 2, cumulative = 3 };
 enum class ValueType : uint8_t { boolean = 1, whole = 2, real = 3, distribution = 5 };
 
@@ -31,7 +31,7 @@ struct SeriesPoint {
   ValueType value_type = ValueType::real;
   uint64_t start = 0;
   uint64_t end = 0;
-  std::string value;  // monitoring.v3.TypedValue
+  std::string value;  // An encoded monitoring.v3.TypedValue.
 };
 
 std::string type_of_metric(const MetricArguments& arguments, const std::string& name) {
@@ -52,7 +52,7 @@ std::string whole_value(int64_t value) {
   return message;
 }
 
-// google.api.Distribution, without its buckets.
+// The fields of a google.api.Distribution, without its buckets.
 struct DistributionHead {
   uint64_t count = 0;
   double mean = 0;
@@ -108,7 +108,7 @@ class MetricConverter {
   MetricConverter(const MetricArguments& arguments, StartTimes* start_times, OutputBudget& budget)
       : arguments_(arguments), start_times_(start_times), budget_(budget) {}
 
-  // Calls `each` with what a metric's points become; `common` are the labels of all of them.
+  // Calls `each` with the converted points of a metric. `common` has the labels they all share.
   template <class Each>
   void convert(const otlp::Metric& metric, const std::string& series_prefix, const Labels& common,
                const Each& each) {
@@ -152,7 +152,7 @@ class MetricConverter {
     return temporality;
   }
 
-  // With a start, if the point can have one.
+  // Gives a cumulative point a start time, if it can have one.
   std::optional<CumulativePoint> settle(const PointFrame& frame, CumulativePoint point) {
     const bool is_settled =
         !frame.is_cumulative || !arguments_.cumulative_normalization || start_times_ == nullptr;

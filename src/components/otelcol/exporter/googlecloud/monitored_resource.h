@@ -15,7 +15,7 @@ namespace alloy::otelcol::exporter_googlecloud {
 using Labels = std::map<std::string, std::string>;
 
 struct MonitoredResource {
-  std::string type;  // "k8s_container"
+  std::string type;  // A resource type such as "k8s_container".
   Labels labels;
 };
 
@@ -23,12 +23,12 @@ enum class Service : unsigned char { monitoring, logging };
 MonitoredResource monitored_resource_of(const otlp::Resource& resource, Service service);
 MonitoredResource prometheus_target_of(const otlp::Resource& resource);
 
-// google.api.MonitoredResource
+// Encodes a google.api.MonitoredResource.
 ProtobufWriter resource_message(const MonitoredResource& resource);
 // The entries of a map<string, string>.
 void write_labels(ProtobufWriter& out, uint32_t field, const Labels& labels);
 
-// Letters, digits and underscores, not beginning with a digit.
+// Returns a name of only letters, digits and underscores that doesn't begin with a digit.
 std::string label_name(std::string_view attribute);
 
 // Picks the resource attributes that become labels.

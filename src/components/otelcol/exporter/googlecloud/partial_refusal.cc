@@ -18,7 +18,7 @@ size_t refused_items(const net::grpc::Status& status, size_t items) {
       for (ProtobufReader errors(detail.value); errors.next();) refused += errors.field() == 1;
     }
   }
-  // It is an error, whatever its details say.
+  // An error counts as at least one refused item, whatever its details say.
   return std::clamp<size_t>(refused, std::min<size_t>(items, 1), items);
 }
 

@@ -22,19 +22,19 @@ struct GoogleRequest {
 struct GoogleRequests {
   std::vector<GoogleRequest> requests;
   size_t refused = 0;
-  std::string problem;  // The reason for dropping the last of them.
+  std::string problem;  // Why the last refused item was dropped.
 };
 
-// logging.v2.WriteLogEntries, each request below Google's limit.
+// Builds logging.v2.WriteLogEntries requests, each below Google's size limit.
 GoogleRequests log_requests(std::string_view encoded, const LogArguments& arguments,
                             const ResourceLabels& labels, const std::string& project, WallTime now,
                             OutputBudget& budget);
 
-// cloudtrace.v2.BatchWriteSpans
+// Builds cloudtrace.v2.BatchWriteSpans requests.
 GoogleRequests span_requests(std::string_view encoded, const TraceArguments& arguments,
                              const std::string& project, OutputBudget& budget);
 
-// monitoring.v3.CreateTimeSeries
+// Builds monitoring.v3.CreateTimeSeries requests.
 GoogleRequests metric_requests(std::string_view encoded, const MetricArguments& arguments,
                                const ResourceLabels& labels, const std::string& project,
                                StartTimes& start_times, OutputBudget& budget);
@@ -42,7 +42,7 @@ GoogleRequests metric_requests(std::string_view encoded, const MetricArguments& 
 struct MetricDescriptor {
   std::string project;
   std::string type;
-  std::string message;  // monitoring.v3.CreateMetricDescriptorRequest
+  std::string message;  // An encoded monitoring.v3.CreateMetricDescriptorRequest.
 };
 std::vector<MetricDescriptor> metric_descriptors(std::string_view encoded,
                                                  const MetricArguments& arguments,

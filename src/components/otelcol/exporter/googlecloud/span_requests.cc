@@ -28,7 +28,7 @@ constexpr size_t display_name_bytes_max = 128;
 constexpr size_t event_name_bytes_max = 256;
 constexpr size_t spans_of_request_max = 25'000;
 
-// TruncatableString
+// Encodes a text as Cloud Trace's TruncatableString.
 ProtobufWriter text_message(std::string_view text, size_t bytes_max) {
   const std::string valid = valid_utf8(text);
   const std::string_view kept = cut_at_character(valid, bytes_max);
@@ -38,7 +38,7 @@ ProtobufWriter text_message(std::string_view text, size_t bytes_max) {
   return message;
 }
 
-// The names under which Cloud Trace shows what it knows.
+// Returns the name that Cloud Trace uses for a well-known attribute.
 std::string_view usual_name(std::string_view attribute) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 13> names = {
       {{"http.method", "/http/method"},

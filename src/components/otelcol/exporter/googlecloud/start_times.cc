@@ -15,7 +15,7 @@ bool have_same_layout(const CumulativePoint& left, const CumulativePoint& right)
   return !left.exponential && !right.exponential && left.numbers.size() == right.numbers.size();
 }
 
-// Returns the number of the base that belongs to this one of the point.
+// Returns the base point's value that corresponds to the point's value at `index`.
 double base_number(const CumulativePoint& base, const CumulativePoint& point, size_t index) {
   if (!point.exponential || index < first_exponential_bucket) return base.numbers[index];
   const int64_t place =
@@ -51,7 +51,7 @@ Result<std::optional<CumulativePoint>> StartTimes::settle(const std::string& ser
     known.former_base = known.base = known.last = point;
   if (point.time > known.last.time) {
     if (!have_same_layout(point, known.base)) {
-      // Its buckets can't be compared with the former ones, so it becomes the new first point.
+      // A point with another bucket layout can't be compared, so it becomes the new base.
       known.former_base = std::exchange(known.base, point);
     } else if (point.numbers.front() < known.last.numbers.front()) {
       // The counter was reset at some time since the last point. Google demands that the new

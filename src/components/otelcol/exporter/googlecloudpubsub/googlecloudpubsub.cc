@@ -137,7 +137,7 @@ class PubSubSender final : public RequestSender {
         clock_(component.clock) {}
 
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    // The parts are only counted, so after a reload they are made as before.
+    // Sent parts are only counted, so a retry after a reload must split the request as before.
     using Ordering = std::optional<OrderingArguments>;
     const auto ordering = *request.parts_sent > 0
                               ? std::static_pointer_cast<Ordering>(*request.kept)
@@ -156,7 +156,7 @@ class PubSubSender final : public RequestSender {
   }
 
  private:
-  // Nothing if Pub/Sub took it.
+  // Returns nothing if Pub/Sub accepted the message.
   Task<std::optional<Refusal>> publish(const std::string* message, StopToken stop) {
     constexpr const char* method = "/google.pubsub.v1.Publisher/Publish";
     const auto response =

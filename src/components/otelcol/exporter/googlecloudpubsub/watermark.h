@@ -1,4 +1,4 @@
-// The time that a message says it is of.
+// Determines the timestamp that a published message carries.
 #pragma once
 
 #include "base/clock.h"

@@ -87,7 +87,7 @@ class KafkaExporter final : public ExporterComponent<Arguments> {
       const auto wish = token_wanted_;
       const auto sender = sender_;
       const KafkaTokenSource tokens = *tokens_;
-      // New arguments make another producer, which is looked after within a moment.
+      // New arguments create a new producer, whose token requests are noticed within this time.
       constexpr Duration look_interval = 1s;
       if (co_await wish->wait(stop, look_interval) != Wake::notified) continue;
       const auto token = co_await make_kafka_token(tokens, &options(), stop);

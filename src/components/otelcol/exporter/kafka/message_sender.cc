@@ -43,7 +43,7 @@ Sending KafkaSender::send(ExportRequest request, Result<KafkaMessages> made, Sto
   std::vector<bool>& done = request.left_out->done_parts;
   done.resize(made->messages.size());
   KafkaMessages open{.messages = {}, .headers = std::move(made->headers)};
-  std::vector<size_t> places;  // Of the open messages among all.
+  std::vector<size_t> places;  // Each unsent message's index among all messages.
   for (size_t i = 0; i < made->messages.size(); ++i) {
     if (done[i]) continue;
     open.messages.push_back(std::move(made->messages[i]));
@@ -83,7 +83,7 @@ Task<std::optional<Refusal>> KafkaSender::send_in_halves(ExportRequest request, 
                                                          StopToken stop) {
   const Encoding encoding = settings_for(request).encoding;
   std::vector<std::pair<size_t, std::optional<Refusal>>> settled;
-  // Each has what is left of `halves_growth_max` for it. The next one is the last.
+  // A stack of the unsent parts, each with its remaining share of `halves_growth_max`.
   std::vector<std::pair<KafkaMessage, double>> open;
   double growth_left = halves_growth_max;
   const auto halve = [&](const KafkaMessage& message) {

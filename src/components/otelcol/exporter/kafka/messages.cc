@@ -23,7 +23,7 @@ namespace {
 using wire::JaegerForm;
 using wire::ZipkinForm;
 using Key = MessageSettings::Key;
-using Place = std::pair<std::string, std::string>;  // Topic and key.
+using Place = std::pair<std::string, std::string>;  // A message's topic and key.
 
 // Brokers refuse a longer name, and the rest of one would be copied for each item.
 constexpr size_t topic_bytes_max = 249;
@@ -181,7 +181,7 @@ Result<> add_messages(otlp::Signal signal, Encoding encoding, const Place& place
       add_raw(place, encoded, messages);
       return {};
   }
-  // The callers ask the budget whether it has fit.
+  // The callers check the budget to learn whether the message fitted.
   (void)messages.add({place.first, place.second, std::move(value), items, std::move(encoded)});
   return {};
 }
@@ -268,7 +268,7 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
 Result<std::vector<KafkaMessage>> halves_of(const KafkaMessage& message, otlp::Signal signal,
                                             Encoding encoding) {
   const std::string& encoded = encoding == Encoding::otlp_proto ? message.value : message.source;
-  // The whole has fit into a budget. The halves have its topic, key and resource twice, and
+  // The whole message fitted into a budget. Its halves repeat the topic, key and resource, and
   // Zipkin's spans are charged twice.
   OutputBudget budget(4 * (sizeof message + message.bytes()));
   OutputList<KafkaMessage> halves(budget);

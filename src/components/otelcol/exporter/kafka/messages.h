@@ -46,7 +46,7 @@ Result<MessageSettings> message_settings_of(const Arguments& arguments, otlp::Si
 
 struct KafkaMessage {
   std::string topic;
-  std::string key;  // Empty: none.
+  std::string key;  // Empty if the message has no key.
   std::string value;
   size_t items = 0;
   // The OTLP of several items, if the value has another encoding. Halves are made from it.
@@ -56,9 +56,9 @@ struct KafkaMessage {
 };
 
 struct KafkaMessages {
-  std::vector<KafkaMessage> messages;  // The same request always gives the same ones.
+  std::vector<KafkaMessage> messages;  // A request always gives the same messages.
   std::vector<std::pair<std::string, std::string>> headers;  // Headers for each message.
-  size_t oversized_items = 0;  // They have no message, because their resource alone is too large.
+  size_t oversized_items = 0;  // Items left out because their resource alone is too large.
 };
 Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageSettings& settings,
                                     OutputBudget& budget);

@@ -18,7 +18,7 @@ class PartitionChooser {
 
   // There is at least one partition.
   int32_t choose(std::string_view topic, int32_t partitions);
-  // A message is through.
+  // Notes that a message to this partition is no longer in flight.
   void release(std::string_view topic, int32_t partition);
 
  private:

@@ -106,7 +106,7 @@ class LibraryProducer final : public Producer {
   void note_error(rd_kafka_resp_err_t code, std::string_view text);
   void take_report(const rd_kafka_message_t& message);
   void note(const rd_kafka_message_t& message);
-  // Nothing if it was handed over.
+  // Returns nothing if the library accepted the message.
   std::optional<MessageOutcome> hand_over(const KafkaMessages& messages,
                                           const KafkaMessage& message, void* opaque);
   Result<> look_up_topics();
@@ -123,18 +123,18 @@ class LibraryProducer final : public Producer {
   std::map<uint32_t, std::shared_ptr<Shipment>> shipments_ GUARDED_BY(mutex_);
   uint32_t next_shipment_ GUARDED_BY(mutex_) = 0;
   std::set<std::string> known_topics_ GUARDED_BY(mutex_);
-  // The library remembers that until it asks again.
+  // The library remembers a topic's refusal until it asks the brokers again.
   std::set<std::string> refused_topics_ GUARDED_BY(mutex_);
-  // It is empty while one is under way.
+  // The result of the last topic lookup, or empty while a lookup is running.
   std::optional<Result<>> last_lookup_ GUARDED_BY(mutex_) = Result<>();
-  std::string connection_problem_ GUARDED_BY(mutex_);  // The last one since a message was taken.
+  std::string connection_problem_ GUARDED_BY(mutex_);  // The last connection error since a success.
 };
 
 Result<> LibraryProducer::start() {
   TRY(auto configuration, kafka::Configuration::create(options_.settings));
   rd_kafka_conf_t* conf = configuration.get();
   if (options_.partitioning != Partitioning::by_settings) {
-    // A new one would replace the settings for topics, such as `acks`.
+    // An existing topic configuration is reused, or settings such as `acks` would be lost.
     rd_kafka_topic_conf_t* topic = library_.conf_get_default_topic_conf(conf);
     if (topic == nullptr) {
       topic = library_.topic_conf_new();
@@ -207,7 +207,7 @@ void LibraryProducer::on_event(rd_kafka_t*, rd_kafka_event_t* event, void* opaqu
 void LibraryProducer::note_error(rd_kafka_resp_err_t code, std::string_view text) {
   std::string problem = kafka::explained(text);
   options_.logger.warn("Kafka", {{"err", problem}});
-  if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // It only sums up the others.
+  if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // This error only sums up others.
   const MutexLock lock(mutex_);
   connection_problem_ = std::move(problem);
 }
@@ -217,7 +217,7 @@ void LibraryProducer::take_report(const rd_kafka_message_t& message) {
   const auto opaque = reinterpret_cast<uint64_t>(message._private);
   const MutexLock lock(mutex_);
   const auto found = shipments_.find(static_cast<uint32_t>(opaque >> 32));
-  if (found == shipments_.end()) return;  // Its sender was asked to stop.
+  if (found == shipments_.end()) return;  // The message's sender has stopped waiting.
   Shipment& shipment = *found->second;
   MessageOutcome& outcome = shipment.outcomes[static_cast<uint32_t>(opaque)];
   outcome = outcome_of(message.err, library_.err2str(message.err));
@@ -288,7 +288,7 @@ std::optional<MessageOutcome> LibraryProducer::hand_over(const KafkaMessages& me
   return outcome;
 }
 
-// It blocks.
+// This call blocks.
 Result<> LibraryProducer::look_up_topics() {
   const struct rd_kafka_metadata* metadata = nullptr;
   const int wants_all = options_.creates_topics ? 0 : 1;
@@ -346,7 +346,7 @@ Task<std::vector<MessageOutcome>> LibraryProducer::send(const KafkaMessages* mes
   const auto shipment = std::make_shared<Shipment>();
   const size_t count = messages->messages.size() - first;
   shipment->outcomes.resize(count);
-  // One more than there are, so that it isn't done before all are handed over.
+  // The extra count keeps the shipment open until all messages are handed over.
   shipment->open = count + 1;
   uint32_t number = 0;
   {
@@ -370,7 +370,7 @@ Task<std::vector<MessageOutcome>> LibraryProducer::send(const KafkaMessages* mes
     const bool is_skipped = refused->is_permanent || is_missing;
     shipment->outcomes[handed_over] = *std::move(refused);
     --shipment->open;
-    // There is no room for the others either.
+    // The library's queue has no room for the remaining messages either.
     if (!is_skipped) break;
   }
   {
@@ -384,7 +384,7 @@ Task<std::vector<MessageOutcome>> LibraryProducer::send(const KafkaMessages* mes
   const MutexLock lock(mutex_);
   shipments_.erase(number);
   if (wake == Wake::stopped) co_return std::vector<MessageOutcome>();
-  // Senders may choose the topics. One that is forgotten only delays a look-up.
+  // Senders may choose the topics, so the set is limited. Forgetting one only delays a lookup.
   constexpr size_t refused_topics_max = 10'000;
   if (refused_topics_.size() > refused_topics_max) refused_topics_.clear();
   for (size_t i = 0; i < shipment->outcomes.size(); ++i) {

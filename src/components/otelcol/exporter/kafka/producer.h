@@ -17,9 +17,9 @@ namespace alloy::otelcol::exporter_kafka {
 
 // This decides which partition a message goes to.
 enum class Partitioning : unsigned char {
-  by_settings,  // As the library's own "partitioner" says.
+  by_settings,  // librdkafka's "partitioner" setting decides.
   round_robin,
-  least_backup,  // The one with the fewest messages under way.
+  least_backup,  // The partition with the fewest messages in flight.
 };
 
 struct ProducerOptions {
@@ -27,7 +27,7 @@ struct ProducerOptions {
   Partitioning partitioning = Partitioning::by_settings;
   bool creates_topics = true;
   bool wants_tokens = false;
-  std::function<void()> on_token_wanted;  // From any thread.
+  std::function<void()> on_token_wanted;  // Called from any thread.
   Logger logger;
   MetricRegistry& metrics;
   AnyExecutor blocking;
@@ -36,21 +36,21 @@ struct ProducerOptions {
 // The brokers' response for a message.
 struct MessageOutcome {
   bool is_taken = false;
-  bool is_permanent = false;  // It would be refused again.
-  bool is_too_large = false;  // For the library, or for the brokers.
+  bool is_permanent = false;  // A retry would be refused too.
+  bool is_too_large = false;  // The message exceeds the library's or the brokers' limit.
   std::string problem;
-  StatusCode code = StatusCode::unavailable;  // It says more about a failure that may pass.
+  StatusCode code = StatusCode::unavailable;  // Classifies a temporary failure.
 };
 
-// From any strand.
+// The methods may be called from any strand.
 class Producer {
  public:
   // Fails for settings that the library refuses.
   static Result<std::shared_ptr<Producer>> open(ProducerOptions options);
   virtual ~Producer() = default;
 
-  // The outcomes of the messages from the index `first` on, in their order; fewer where there was
-  // no room for all of them, or when asked to stop.
+  // Sends the messages from the index `first` on, and returns their outcomes in order. It returns
+  // fewer if there was no room for all messages, or after a stop.
   virtual Task<std::vector<MessageOutcome>> send(const KafkaMessages* messages, size_t first,
                                                  StopToken stop) = 0;
   virtual void set_token(const std::string& token, WallTime expires) = 0;

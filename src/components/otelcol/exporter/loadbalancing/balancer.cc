@@ -23,7 +23,7 @@ std::string with_port(const std::string& name) {
   return has_port ? name : fmt::format("{}:{}", name, port_default);
 }
 
-// A name of a backend as that of a folder.
+// Escapes a backend's name for use as a folder name.
 std::string folder_of(std::string_view name) {
   std::string folder;
   for (const char c : name) {
@@ -36,7 +36,7 @@ std::string folder_of(std::string_view name) {
   return folder;
 }
 
-// Stands for a backend whose name leads nowhere, until there is another list.
+// Refuses all requests for a backend with an unusable name, until the list of backends changes.
 class FailingSender final : public RequestSender {
  public:
   explicit FailingSender(std::string problem) : problem_(std::move(problem)) {}
@@ -83,7 +83,7 @@ Result<> Balancer::configure(const Arguments& arguments,
   auto next = std::make_shared<Routes>(*routes_);
   next->key = arguments.key();
   routes_ = next;
-  // The removed ones come first, so that they hand nothing over to another tenant.
+  // Removed backends are configured first, so that they hand nothing over to another tenant.
   for (const auto& [folder, backend] : folders_)
     if (!contains(next->backends, backend)) backend->input->configure(settings_for_retired());
   for (const BackendPointer& backend : next->backends)
@@ -115,7 +115,7 @@ SignalQueue::Settings Balancer::settings_for_retired() {
           .retry = {.initial_interval = handover_pause,
                     .max_interval = handover_pause,
                     .max_elapsed_time = 0s},
-          // The backend belongs to this.
+          // The pointer needn't own the balancer, since the balancer owns the backend.
           .sender = std::shared_ptr<RequestSender>(std::shared_ptr<void>(), this),
           .endpoint = "the remaining backends",
           .destination = destination_};
@@ -187,7 +187,7 @@ void Balancer::set_backends(std::vector<std::string> names, std::string_view res
       .add(1);
 }
 
-// From now on the others get what it has.
+// From now on, the backend's queued data goes to the other backends.
 void Balancer::retire(Backend& backend) {
   backend.input->metrics().set_role(ExporterMetrics::Role::removed_backend);
   {
@@ -311,7 +311,7 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
   });
   const auto client = request.as_stored_batch().client;
   std::vector<FailedRequests::Entry> pieces;
-  std::map<size_t, Result<>> answers;  // By the owner on the ring.
+  std::map<size_t, Result<>> answers;  // Keyed by the backend's index on the ring.
   const auto take = [&](std::string_view piece) {
     const size_t key = FailedRequests::key_of(request.signal, piece);
     std::shared_ptr<TakenParts> parts = failed_requests_.claim(key);

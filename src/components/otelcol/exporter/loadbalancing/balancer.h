@@ -24,9 +24,9 @@ class Balancer final : public RequestSender {
   // Fails for settings that no client can have. Any backend may get what waits for another, so all
   // queues have the same `destination`.
   Result<> configure(const Arguments& arguments, outgoing::DestinationIdentity destination);
-  // The backends from now on. `resolver` is what metrics call who found them. From any thread.
+  // Replaces the backends. `resolver` names their source in metrics. This is thread-safe.
   void set_backends(std::vector<std::string> names, std::string_view resolver);
-  // Takes what is on disk or sent as soon as the queues of all parts have it.
+  // A request counts as delivered once the queues of all its parts have stored or sent them.
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override;
   otlp::ClientKeys client_keys() const override { return *client_keys_.load(); }
   Task<> run(StopToken stop);
@@ -64,7 +64,7 @@ class Balancer final : public RequestSender {
   const Options options_;
   FailedRequests failed_requests_;
   const std::shared_ptr<outgoing::Outages> outages_;
-  // Queues ask for these while the lock below is held.
+  // The keys are atomic, because queues read them while `mutex_` is held.
   std::atomic<std::shared_ptr<const otlp::ClientKeys>> client_keys_ =
       std::make_shared<const otlp::ClientKeys>();
   // Is held while the series of a backend are used, because they are removed with it.
@@ -78,9 +78,9 @@ class Balancer final : public RequestSender {
   outgoing::DestinationIdentity destination_ GUARDED_BY(mutex_);
   Duration timeout_ GUARDED_BY(mutex_) = 0s;
   std::shared_ptr<const Routes> routes_ GUARDED_BY(mutex_) = std::make_shared<const Routes>();
-  // It also has the removed backends.
+  // All backends by their folder, including the removed ones.
   std::map<std::string, BackendPointer> folders_ GUARDED_BY(mutex_);
-  std::vector<BackendPointer> waiting_ GUARDED_BY(mutex_);  // To be served once this runs.
+  std::vector<BackendPointer> waiting_ GUARDED_BY(mutex_);  // Backends that run() has to start.
   bool is_running_ GUARDED_BY(mutex_) = false;
 };
 

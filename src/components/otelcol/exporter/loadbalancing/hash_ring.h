@@ -17,7 +17,7 @@ class HashRing {
   explicit HashRing(const std::vector<std::string>& names);
 
   bool empty() const { return points_.empty(); }
-  // The index of the name that the key belongs to. There must be one.
+  // Returns the index of the name that owns the key. The ring must not be empty.
   size_t owner(std::string_view key) const;
 
  private:

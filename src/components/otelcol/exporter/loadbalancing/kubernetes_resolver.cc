@@ -39,7 +39,7 @@ class KubernetesResolver final : public Resolver {
   }
 
  private:
-  // Until asked to stop, or until it turns out that slices must not be read.
+  // Watches until a stop, or until it turns out that reading EndpointSlices is forbidden.
   Task<> follow(const kubernetes::ObjectType* type, StopToken stop) {
     const bool has_slices = type == &kubernetes::endpoint_slice_type;
     kubernetes::Selectors selectors;
@@ -115,7 +115,7 @@ class KubernetesResolver final : public Resolver {
   const Found found_;
 };
 
-// "name.namespace"; without a namespace that of this pod.
+// Parses "name.namespace". The namespace defaults to that of this pod.
 ServiceName service_of(const std::string& service) {
   const size_t dot = service.find('.');
   if (dot != std::string::npos) return {service.substr(0, dot), service.substr(dot + 1)};

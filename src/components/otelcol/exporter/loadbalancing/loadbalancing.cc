@@ -106,7 +106,7 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
   outgoing::DestinationIdentity destination_;
   ResolverArguments resolver_arguments_;
   std::atomic<uint64_t> resolvers_made_ = 0;  // A replaced resolver may still get its answer.
-  std::unique_ptr<Resolver> resolver_;        // The one that runs.
+  std::unique_ptr<Resolver> resolver_;        // The running resolver.
   std::unique_ptr<Resolver> next_resolver_;
   Event has_new_resolver_;
 };

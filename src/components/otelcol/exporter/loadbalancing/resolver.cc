@@ -37,7 +37,7 @@ class DnsResolver final : public Resolver {
         answer->came.notify();
       }
     };
-    // The system's resolver can't be interrupted: one that is late is waited for before the next.
+    // The system's resolver can't be interrupted, so a late lookup must end before the next starts.
     const auto answer = std::make_shared<Answer>();
     TaskGroup asking(component_.strand, TaskGroup::Strands::shared);
     asking.spawn(Answer::ask(answer, component_.executor.blocking(), arguments_.hostname));

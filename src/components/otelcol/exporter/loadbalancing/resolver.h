@@ -12,11 +12,11 @@ namespace alloy::otelcol::loadbalancing {
 
 class Resolver {
  public:
-  // Called from any thread with all backends, and what metrics call who found them.
+  // Called from any thread with all backends, and the resolver's name for metrics.
   using Found = std::function<void(std::vector<std::string>, std::string_view resolver)>;
 
   virtual ~Resolver() = default;
-  // "dns"
+  // Returns the kind of resolver, such as "dns".
   virtual std::string_view name() const = 0;
   virtual Task<> run(StopToken stop) = 0;
 };

@@ -81,7 +81,7 @@ class Router {
     }
   }
 
-  // These two return nothing if the items decide.
+  // Both overloads return nothing if the backend must be chosen for each item.
   std::optional<size_t> owner_of(const otlp::Resource& resource) const {
     if (std::is_same_v<Item, otlp::Span>) return owner_of_spans(resource.attributes);
     if (key_ == RoutingKey::resource) return ring_.owner(resource_identity(resource));

@@ -14,11 +14,11 @@ namespace alloy::otelcol::loadbalancing {
 // Selects what to keep together on one backend. `by_signal` is the trace for spans, and otherwise
 // the service.
 enum class RoutingKey : uint8_t { trace_id, service, resource, metric, stream_id, by_signal };
-// Nothing for an unknown name.
+// Returns nothing for an unknown name.
 std::optional<RoutingKey> routing_key_by_name(std::string_view name);
 
 struct RoutedPart {
-  size_t owner = 0;  // On the ring.
+  size_t owner = 0;  // The backend's index on the ring.
   std::string encoded;
   size_t items = 0;
 };

@@ -22,8 +22,8 @@ namespace alloy::otelcol::loadbalancing {
 struct TakenParts {
   RoutingKey key = RoutingKey::trace_id;
   std::shared_ptr<const HashRing> ring;
-  std::vector<std::atomic<bool>> is_taken;   // It has an element for each owner on the ring.
-  std::shared_ptr<const TakenParts> former;  // The request was split in this other way before.
+  std::vector<std::atomic<bool>> is_taken;   // One flag per backend on the ring.
+  std::shared_ptr<const TakenParts> former;  // An earlier, different split of the request.
 
   // Returns the parts that nobody has taken.
   std::vector<RoutedPart> rest_of(otlp::Signal signal, std::string_view encoded) const {
@@ -63,7 +63,7 @@ class FailedRequests {
   }
 
  private:
-  // Senders that don't come back leave theirs behind.
+  // A limit is needed because senders that never retry leave their entries behind.
   static constexpr size_t requests_max = 10'000;
 
   Mutex mutex_;

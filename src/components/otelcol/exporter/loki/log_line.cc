@@ -84,7 +84,7 @@ class LogfmtLine {
   void add(std::string key, std::string value) {
     pairs_.push_back({std::move(key), std::move(value), LogfmtNull::quoted});
   }
-  // For pairs of a body that is logfmt itself. Nothing replaces them.
+  // Copies a pair from a body that is already logfmt. Such pairs are never replaced.
   void copy(std::string_view key, std::string_view value) {
     pairs_.push_back({std::string(key), std::string(value), LogfmtNull::plain});
   }
@@ -136,7 +136,7 @@ class LogfmtLine {
     std::string value;
     LogfmtNull null;
   };
-  // Shorter keys are free, so that one bad record doesn't take the rest of its batch with it.
+  // Shorter keys aren't charged to the budget, so one bad record doesn't fail its whole batch.
   static constexpr size_t usual_key_bytes_max = 128;
 
   OutputBudget& budget_;
@@ -155,7 +155,7 @@ void add_body(const AnyValue& body, LogfmtLine& line) {
   bool is_readable = true;
   for (LogfmtReader::Pair pair; reader.next(pair);) {
     pairs.push_back(pair);
-    // Keys are written without such characters.
+    // A key of only DEL characters would be written as an empty key.
     is_readable &= pair.key.find_first_not_of('\x7f') != std::string_view::npos;
   }
   if (reader.failed() || !is_readable) return line.add("msg", std::string(body.as_text()));

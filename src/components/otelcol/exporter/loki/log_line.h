@@ -13,7 +13,8 @@ enum class LineFormat : uint8_t { json, logfmt, raw };
 
 struct LineParts {
   const otlp::LogRecord& record;
-  const otlp::Attributes& attributes;  // Without those that became labels, as the following.
+  // As in `resource`, attributes that became labels are omitted.
+  const otlp::Attributes& attributes;
   const otlp::Attributes& resource;
   const otlp::Scope& scope;
 };

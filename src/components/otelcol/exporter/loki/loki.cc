@@ -106,7 +106,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   }
 
  private:
-  // It gets the name of this input, which is all that earlier releases have stored of it.
+  // The destination gets this input's name, the only part that earlier releases stored.
   outgoing::DestinationIdentity destination_of(outgoing::DestinationIdentity writer,
                                                const std::set<std::string>& tenants) const {
     writer.name = name();
@@ -114,7 +114,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     return writer;
   }
 
-  // A writer knows itself by a number without the tenants of stages.
+  // The number that identifies a writer doesn't cover the tenants that stages set.
   std::vector<uint64_t> excluded_writers(const otlp::Batch& batch) const {
     if (!batch.client || batch.client->withheld_from.empty()) return {};
     std::vector<uint64_t> numbers;
@@ -130,11 +130,11 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   }
 
   Result<> take(const otlp::Batch& batch) override {
-    if (batch.signal != otlp::Signal::logs) {  // As in Grafana Alloy.
+    if (batch.signal != otlp::Signal::logs) {  // Other signals are dropped, as in Grafana Alloy.
       not_logs_.add(static_cast<double>(batch.items));
       return {};
     }
-    // Each line has the resource, so this is known before the first one is made.
+    // Each line repeats the resource, so the cost is known before the first line is made.
     otlp::RequestBudget budget = limits_.budget_to_convert(batch.encoded.size());
     Scratch scratch;
     const Logs logs(batch.encoded, scratch);

@@ -23,8 +23,8 @@ constexpr std::string_view level_attribute = "level";
 // Labels by the names of their attributes.
 using Promoted = std::map<std::string, std::string, std::less<>>;
 
-// Letters, digits and single underscores; no digit in front. Names like __this__ stay reserved.
-// Empty for a name that no label can have.
+// Returns a name of letters, digits and single underscores, with no digit in front. Names like
+// __this__ stay reserved. Returns "" if no label can have the name.
 std::string label_name(std::string_view name) {
   const bool is_reserved = name.size() >= 4 && name.starts_with("__") && name.ends_with("__");
   if (is_reserved) name = name.substr(2, name.size() - 4);

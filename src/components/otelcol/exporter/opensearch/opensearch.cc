@@ -87,7 +87,7 @@ std::string strftime_format_of(std::string_view format) {
 struct IndexName {
   std::string pattern;
   std::string fallback;
-  std::string time_format;  // It has the directives of strftime.
+  std::string time_format;  // A strftime format.
 
   std::string of(const ItemOrigin& origin, const otlp::Attributes& attributes) const {
     std::string name;

@@ -25,7 +25,7 @@ void write_attributes(const otlp::Attributes& attributes, std::string_view type,
   out.end();
 }
 
-// The schema has only texts there.
+// The schema only allows strings as values of resource attributes.
 void write_resource(const otlp::Resource& resource, DocumentWriter& out) {
   std::deque<std::string> texts;
   std::vector<otlp::KeyValue> attributes(resource.attributes.begin(), resource.attributes.end());

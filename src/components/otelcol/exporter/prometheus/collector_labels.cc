@@ -72,7 +72,7 @@ std::optional<LabelTexts> CollectorLabels::of_target_info() const {
   for (const otlp::KeyValue& pair : resource)
     if (arguments.keep_identifying_resource_attributes || !is_identity(pair.key))
       all[std::string(pair.key)] = pair.value.to_text();
-  // In this series, the Collector keeps underscores whatever its gate says.
+  // In target_info, the Collector keeps underscores whatever its feature gate says.
   CollectorRules rules = *arguments.collector_rules;
   rules.keep_underscores = true;
   LabelTexts labels = with_label_names(all, identity, rules);

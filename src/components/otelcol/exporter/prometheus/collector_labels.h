@@ -15,7 +15,7 @@ using LabelTexts = std::map<std::string, std::string, std::less<>>;
 // Tells whether the attribute of a resource is a part of `job` or `instance`.
 bool is_identity(std::string_view key);
 
-// It borrows all that it is given. The arguments must have `collector_rules`.
+// The struct only borrows its members. The arguments must have `collector_rules`.
 struct CollectorLabels {
   const Arguments& arguments;
   const otlp::Attributes& resource;

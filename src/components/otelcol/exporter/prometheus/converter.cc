@@ -187,7 +187,7 @@ void Converter::native(const Point& point, NativeHistogram histogram) {
     histogram.count = stale_marker_bits;
     histogram.sum = stale_marker();
   }
-  // A server would refuse the whole request because of it.
+  // An invalid histogram would make a server refuse the whole request.
   if (!find_problem(histogram).empty()) {
     ++dropped_;
     return;
@@ -287,7 +287,7 @@ void Converter::add_custom_buckets(const otlp::HistogramDataPoint& point) {
 }
 
 void Converter::add_exponential(const otlp::ExponentialHistogramDataPoint& point) {
-  // Coarser than the coarsest schema can't be said.
+  // Prometheus can't represent a scale below its coarsest schema.
   if (point.scale < NativeHistogram::schema_min || !have_numbers(point.positive.read()) ||
       !have_numbers(point.negative.read())) {
     ++dropped_;

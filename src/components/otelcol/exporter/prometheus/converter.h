@@ -18,7 +18,7 @@
 
 namespace alloy::otelcol::exporter_prometheus {
 
-// Makes one batch. What it hands out lives as long as it does.
+// Builds one batch. The returned views live as long as the converter.
 class Converter {
  public:
   // The tenant only counts with `tenant_from_context`, and is borrowed from the batch.
@@ -31,7 +31,7 @@ class Converter {
   std::span<const OfferedSample> samples() const { return samples_; }
   std::span<const Exemplar> exemplars() const { return exemplars_; }
   std::span<const SeriesMetadata> metadata() const { return described_; }
-  // These are known whatever the arguments say, for components that add series up.
+  // Types and start times are kept whatever the arguments say, for components that aggregate.
   DeclaredTypes& types() { return types_; }
   std::span<const CreatedTimestamp> starts() const { return starts_; }
   // Data points that Prometheus has no place for: deltas.
@@ -60,7 +60,7 @@ class Converter {
   // Returns null once the budget is exceeded.
   const Series* series(std::string_view suffix, const Labels& labels,
                        std::string_view extra_name = {}, std::string_view extra_value = {});
-  // Adds a sample; of something that counts up also a zero at its start, if that is asked for.
+  // Adds a sample. counting() also adds a zero at the counter's start time, if configured.
   template <class Point>
   const Series* sample(const Series* series, const Point& point, double value);
   template <class Point>
@@ -72,7 +72,7 @@ class Converter {
   SeriesStore& store_;
   const Arguments& arguments_;
   otlp::RequestBudget budget_;
-  std::string_view tenant_;  // The batch owns it.
+  std::string_view tenant_;  // The batch owns the text.
   const otlp::Attributes* resource_attributes_ = nullptr;
   const otlp::Scope* scope_ = nullptr;
   Labels identity_;   // The labels job and instance of the current resource.

@@ -80,7 +80,7 @@ std::string label_name(std::string_view name) {
   if (fit.empty()) return fit;
   const bool is_digit_first = fit[0] >= '0' && fit[0] <= '9';
   if (is_digit_first) return "key_" + fit;
-  // Two of them are kept for Prometheus itself; one could be mistaken for them.
+  // Prometheus reserves two leading underscores, and a single one could be mistaken for them.
   if (fit[0] == '_' && !fit.starts_with("__")) return "key" + fit;
   return fit;
 }

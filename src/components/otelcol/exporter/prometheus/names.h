@@ -9,8 +9,8 @@ namespace alloy::otelcol::exporter_prometheus {
 
 enum class MetricKind : unsigned char { gauge, counter, other };
 
-// With the unit and "_total" behind it if `adds_suffixes`: "io" in "By" is "io_bytes_total".
-// The characters of `also` stay in the name besides letters and digits.
+// `adds_suffixes` appends the unit and "_total": "io" in "By" becomes "io_bytes_total". The
+// characters of `also` stay in the name besides letters and digits.
 std::string metric_name(std::string_view name, std::string_view unit, MetricKind kind,
                         bool adds_suffixes, std::u32string_view also = {});
 

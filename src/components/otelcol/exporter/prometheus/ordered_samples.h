@@ -1,4 +1,4 @@
-// The samples of a batch that are news for their series, in the order in which they were offered.
+// Keeps those samples of a batch that are new for their series, in the order they were offered.
 #pragma once
 
 #include <deque>
@@ -12,7 +12,7 @@ namespace alloy::otelcol::exporter_prometheus {
 // Says what becomes of a sample that is older than the newest one of its series.
 enum class IfLate : unsigned char { dropped, moved, sent };
 
-// A sample before it is compared with the newest one of its series.
+// A sample that hasn't yet been compared with the newest one of its series.
 struct OfferedSample {
   static constexpr int64_t no_start = INT64_MIN;
   static constexpr int64_t now = INT64_MAX;  // The time at which the batch goes on.
@@ -21,11 +21,11 @@ struct OfferedSample {
   int64_t time_ms = 0;
   int64_t start_ms = no_start;  // The start that is to be marked by a zero.
   double value = 0;
-  const NativeHistogram* histogram = nullptr;  // In place of the value.
+  const NativeHistogram* histogram = nullptr;  // If set, it replaces `value`.
   IfLate if_late = IfLate::dropped;
 };
 
-// What it hands out lives as long as it and the offered samples do.
+// The returned views are valid while this object and the offered samples live.
 class OrderedSamples {
  public:
   OrderedSamples(const SeriesTimes& times, int64_t now_ms) : times_(times), now_ms_(now_ms) {}
@@ -37,7 +37,7 @@ class OrderedSamples {
   }
   // Samples that were left out because they are older than the newest one of their series.
   size_t late() const { return late_; }
-  // For SeriesTimes, once receivers have taken the batch.
+  // Returns the newest times, to be given to SeriesTimes once receivers have taken the batch.
   const SeriesTimes::Newest& newest() const { return newest_; }
 
  private:

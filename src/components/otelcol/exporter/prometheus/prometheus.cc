@@ -92,7 +92,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     keys.add_header(tenant_header(*arguments_.get()));
     return keys;
   }
-  // Their names end in that of this input, which is all that earlier releases have stored of them.
+  // Destination names end with this input's name, the only part that earlier releases stored.
   outgoing::OutputIdentity destinations(otlp::Signal) const override {
     outgoing::OutputIdentity all = route_.destinations();
     for (outgoing::DestinationIdentity& each : all) each.name += " " + name();
@@ -101,7 +101,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    if (batch.signal != otlp::Signal::metrics) {  // As in Grafana Alloy.
+    if (batch.signal != otlp::Signal::metrics) {  // Others are dropped, as in Grafana Alloy.
       not_metrics_.add(static_cast<double>(batch.items));
       return {};
     }
@@ -125,7 +125,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     return {};
   }
 
-  // A series takes many times what it is charged, so a batch that can come in halves gets little.
+  // A series needs far more memory than it is charged, so a splittable batch gets a small budget.
   otlp::RequestBudget budget_for(const otlp::Batch& batch) const {
     using otlp::RequestBudget;
     const uint64_t limit = RequestBudget::memory_limit();
@@ -165,10 +165,10 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   Result<size_t> pass_news(Converter& converter, const otlp::Batch& batch, Duration gc_frequency) {
     const MutexLock lock(mutex_);
     times_.tidy(clock_.steady(), to_unix_milliseconds(clock_.wall()), gc_frequency);
-    // The backlog of a tenant that returns is older than what the other one has got meanwhile.
+    // The backlog of a returning tenant is older than the samples that the other tenant has got.
     if (const uint64_t former = owners_.present().number; owners_.follow(*this).number != former)
       times_.forget_all(to_unix_milliseconds(clock_.wall()));
-    // So is one that returns beside a writer that has stayed.
+    // A writer that returns beside one that has stayed also has an older backlog.
     const auto withheld = batch.client ? batch.client->withheld_from : std::vector<uint64_t>();
     if (std::exchange(withheld_, withheld) != withheld)
       backlog_times_.forget_all(to_unix_milliseconds(clock_.wall()));
@@ -202,7 +202,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
   MemoryBudget* const memory_;
   Mutex mutex_;
   SeriesTimes times_ GUARDED_BY(mutex_);
-  // These two are about the last batches, if they were withheld from some destinations.
+  // These two members describe the last batches that were withheld from some destinations.
   std::vector<uint64_t> withheld_ GUARDED_BY(mutex_);
   SeriesTimes backlog_times_ GUARDED_BY(mutex_){store_, 0};
   SeriesOwners owners_ GUARDED_BY(mutex_);

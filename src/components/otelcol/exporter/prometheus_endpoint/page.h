@@ -31,7 +31,7 @@ class Page {
  private:
   ServedSeries& series_;
   PageStyle style_;
-  // These say what comes next.
+  // The family and the point that are written next.
   std::optional<ServedFamily> family_;
   size_t point_ = 0;
 };

@@ -77,7 +77,7 @@ class FamilyText {
   const std::string name_;
   const PageStyle style_;
   std::string& out_;
-  std::string time_;  // This follows each value of the current point.
+  std::string time_;  // The timestamp that follows each value of the current point.
 };
 
 }  // namespace

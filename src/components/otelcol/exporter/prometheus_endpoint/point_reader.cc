@@ -20,7 +20,7 @@ bool is_service_attribute(std::string_view key) {
 PackedLabels pack(const LabelMap& labels) {
   PackedLabels packed;
   for (const auto& [name, value] : labels) append_label(packed, name, value);
-  packed.shrink_to_fit();  // The page keeps it.
+  packed.shrink_to_fit();  // The labels are kept for as long as they are served.
   return packed;
 }
 
@@ -99,7 +99,7 @@ class PointReader {
     of_scope_["otel_scope_schema_url"] = items.schema_url;
   }
 
-  // Without both labels, nothing could be joined with it.
+  // target_info needs both `job` and `instance`, or no series could be joined with it.
   void add_target_info(const LabelMap& identity, const otlp::Attributes& attributes) {
     if (identity.size() < 2 || identity.at("job").empty() || identity.at("instance").empty())
       return;
@@ -180,8 +180,8 @@ class PointReader {
   size_t piece_bytes_ = 0;
   size_t pieces_ = 0;
   LabelMap constant_;
-  LabelMap of_resource_;  // These include the constant labels.
-  LabelMap of_scope_;     // These include `job` and `instance`.
+  LabelMap of_resource_;  // The resource's labels, including the constant ones.
+  LabelMap of_scope_;     // The scope's labels, including `job` and `instance`.
   ReadRequest read_;
 };
 
@@ -190,7 +190,7 @@ class PointReader {
 Result<ReadRequest> read_points(const otlp::Batch& batch, const Labelling& labelling,
                                 otlp::RequestBudget budget,
                                 const std::function<void(ReadMetric)>& keep) {
-  // Most requests that are too much can be told before any work.
+  // An estimate refuses most oversized requests before any work is done.
   if (otlp::RequestBudget estimate = budget;
       labelling.has_resource_labels && !estimate.add_bytes(otlp::repeated_bytes(batch))) {
     TRY(estimate.check());

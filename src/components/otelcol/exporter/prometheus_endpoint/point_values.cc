@@ -91,7 +91,7 @@ std::optional<ServedPoint> values_of(const otlp::HistogramDataPoint& point) {
 }
 
 std::optional<ServedPoint> values_of(const otlp::ExponentialHistogramDataPoint& point) {
-  constexpr int32_t scale_max = 30;  // OpenTelemetry's libraries end at 20.
+  constexpr int32_t scale_max = 30;  // OpenTelemetry's libraries use scales up to 20.
   if (point.scale < NativeHistogram::schema_min || point.scale > scale_max) return std::nullopt;
   auto native = std::make_unique<NativeHistogram>();
   native->schema = point.scale;
@@ -105,7 +105,7 @@ std::optional<ServedPoint> values_of(const otlp::ExponentialHistogramDataPoint& 
   }
   native->reduce_to(NativeHistogram::schema_max);
   native->compact();
-  // Prometheus would give up the whole scrape because of it.
+  // An invalid histogram would make Prometheus give up the whole scrape.
   if (!find_problem(*native).empty()) return std::nullopt;
   ServedPoint made{.value = native->sum, .count = point.count};
   made.native = std::move(native);

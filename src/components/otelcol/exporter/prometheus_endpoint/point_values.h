@@ -8,7 +8,7 @@
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 
-// They return nothing for a point that Prometheus has no form for.
+// These functions return nothing for a point that Prometheus can't represent.
 std::optional<ServedPoint> values_of(const otlp::NumberDataPoint& point);
 std::optional<ServedPoint> values_of(const otlp::HistogramDataPoint& point);
 std::optional<ServedPoint> values_of(const otlp::ExponentialHistogramDataPoint& point);

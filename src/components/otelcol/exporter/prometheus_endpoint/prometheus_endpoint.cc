@@ -132,7 +132,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     const auto serve = [&](ReadMetric piece) { served_.add(std::move(piece), points); };
     TRY(ReadRequest read, read_points(batch, *labelling_.get(),
                                       limits_.budget_to_convert(batch.encoded.size()), serve));
-    ServedSeries::Dropped descriptions;  // They are no points of the batch.
+    ServedSeries::Dropped descriptions;  // Drops of target_info don't count as points of the batch.
     served_.add(std::move(read.target_info), descriptions);
     const size_t dropped =
         count_dropped("delta", read.deltas) + count_dropped("invalid", read.invalid) +
@@ -173,7 +173,7 @@ Task<net::ServerResponse> answer_scrape(std::shared_ptr<Input> input, Arguments 
                         .is_open_metrics = format == MetricsFormat::open_metrics,
                         .has_timestamps = arguments.send_timestamps,
                         .escapes_names = !content_type.ends_with("allow-utf-8")};
-  // The type ends with the way of escaping that the scraper wants, but there is only this one.
+  // The content type ends with the scraper's escaping scheme, but only underscores are supported.
   if (style.escapes_names)
     content_type = content_type.substr(0, content_type.rfind('=')) + "=underscores";
   const size_t kept_bytes = input->served().prepare_scrape();

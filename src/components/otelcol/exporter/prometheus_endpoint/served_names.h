@@ -12,9 +12,9 @@ namespace alloy::otelcol::exporter_prometheus_endpoint {
 struct Naming {
   std::string name_space;
   bool adds_suffixes = true;
-  bool keeps_characters = false;  // Otherwise names only have those that Prometheus 2 allows.
+  bool keeps_characters = false;  // If false, names only keep what Prometheus 2 allows.
 
-  // These two return an empty text if the name can't be served.
+  // Both functions return an empty text if the name can't be served.
   std::string metric_name(std::string_view name, std::string_view unit,
                           exporter_prometheus::MetricKind kind) const;
   std::string label_name(std::string_view name) const;

@@ -35,17 +35,17 @@ struct ServedPoint {
   SteadyTime arrival;
   double value = 0;  // For histograms and summaries, this is the sum.
   uint64_t count = 0;
-  std::vector<ServedStep> steps;             // They rise. The last one of a histogram is +Inf.
-  std::unique_ptr<ServedExemplar> exemplar;  // Only a counter has it here.
+  std::vector<ServedStep> steps;             // Ascending. A histogram's last bucket is +Inf.
+  std::unique_ptr<ServedExemplar> exemplar;  // Only set for a counter.
   std::unique_ptr<NativeHistogram> native;
-  PackedLabels description;  // These labels may change without making it another series.
+  PackedLabels description;  // Labels that may change without starting a new series.
 };
 
-// A scrape shares it with the table of series, so it never changes.
+// A point is immutable, because scrapes share it with the table of series.
 struct LabelledPoint {
   PackedLabels labels;
   ServedPoint point;
-  size_t page_bytes = 0;  // This is about the size of its lines.
+  size_t page_bytes = 0;  // The approximate size of the point's lines on the page.
 };
 
 struct ServedFamily {

@@ -66,8 +66,8 @@ void ServedSeries::add(ReadMetric metric, Dropped& dropped) {
   families_.erase(named);
 }
 
-// A connector goes on reporting while receivers refuse data. So a large page stops growing before
-// that begins, or it would never end.
+// Connectors keep reporting while receivers refuse data for lack of memory. So a large page stops
+// growing before the refusals begin, or they would never end.
 bool ServedSeries::lacks_memory() const {
   return memory_ != nullptr && page_bytes_ > memory_->limit() / 16 &&
          memory_->is_at_least(MemoryLevel::tight);

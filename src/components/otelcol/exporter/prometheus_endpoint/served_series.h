@@ -12,7 +12,7 @@
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
 
-// It is thread-safe.
+// The class is thread-safe.
 class ServedSeries {
  public:
   // `memory` may be null.
@@ -21,7 +21,7 @@ class ServedSeries {
 
   // These count the points that are left out.
   struct Dropped {
-    size_t type_conflict = 0;  // Their name has another type.
+    size_t type_conflict = 0;  // Points whose name is in use with another metric type.
     size_t too_large = 0;
     size_t page_full = 0;
   };
@@ -40,7 +40,7 @@ class ServedSeries {
   struct Family {
     MetricType type = MetricType::gauge;
     std::string help;
-    // Each key is the labels of its value.
+    // Each key points to the labels in its value.
     std::map<std::string_view, std::shared_ptr<const LabelledPoint>> points = {};
   };
 

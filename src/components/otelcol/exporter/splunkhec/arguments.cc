@@ -5,7 +5,7 @@
 namespace alloy::otelcol::exporter_splunkhec {
 
 Result<> SplunkArguments::validate() const {
-  constexpr uint64_t content_length_limit = 838'860'800;  // Splunk takes no more.
+  constexpr uint64_t content_length_limit = 838'860'800;  // This is Splunk's own limit.
   if (token.value.empty()) return fail("missing splunk token", ErrorKind::invalid);
   if (!log_data_enabled && !profiling_data_enabled) {
     return fail("at least one of log_data_enabled or profiling_data_enabled must be enabled",

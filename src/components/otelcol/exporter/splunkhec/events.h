@@ -16,7 +16,7 @@ struct EventSettings {
   std::string source;
   std::string source_type;
   std::string index;
-  // The attributes that say otherwise.
+  // The names of the attributes that override an event's source, type, index and host.
   std::string source_key = "com.splunk.source";
   std::string source_type_key = "com.splunk.sourcetype";
   std::string index_key = "com.splunk.index";

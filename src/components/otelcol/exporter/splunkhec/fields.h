@@ -25,8 +25,8 @@ class Origin {
         source_type_(settings.source_type),
         index_(settings.index) {}
 
-  // Takes what attributes say of the origin; the others become fields: flat ones if they are maps
-  // (`are_texts`: texts).
+  // Sets the event's origin from the attributes that name it. The others become fields, with maps
+  // flattened, or as strings with Values::texts.
   enum class Values : unsigned char { as_they_are, texts };
   void take(const otlp::Attributes& attributes, Values values, Fields& fields);
 
@@ -34,7 +34,7 @@ class Origin {
     return host_.size() + source_.size() + source_type_.size() + index_.size() + token_.size();
   }
   const std::string& token() const { return token_; }
-  // `event` is JSON; no time (0): Splunk sets it.
+  // `event` is JSON. If the time is 0, Splunk sets it.
   std::string event(uint64_t time_unix_nano, std::string_view event, const Fields& fields) const;
 
  private:
@@ -47,7 +47,7 @@ class Origin {
   std::string token_;
 };
 
-// The events of metrics and of spans; logs are events.cc's.
+// These add the events of metrics and spans. Logs are handled in events.cc.
 void add_metric_events(std::string_view encoded, const EventSettings& settings,
                        OutputList<HecEvent>& out);
 void add_span_events(std::string_view encoded, const EventSettings& settings,

@@ -30,9 +30,9 @@ std::string json_number(const otlp::NumberValue& value) {
 
 // One value of a data point.
 struct NamedValue {
-  std::string suffix;          // It follows the name of the metric.
-  std::string value;           // JSON
-  std::string dimension = {};  // Besides those of the point; empty: none.
+  std::string suffix;          // Appended to the metric's name.
+  std::string value;           // The value as JSON.
+  std::string dimension = {};  // An optional dimension besides the point's own.
   std::string dimension_value = {};
 };
 
@@ -41,7 +41,7 @@ std::vector<NamedValue> values_of(const otlp::NumberDataPoint& point) {
   return {{"", json_number(point.value)}};
 }
 
-// The sum, unless there is none, and the count.
+// Returns the point's sum, if it has one, and its count.
 template <class Point>
 std::vector<NamedValue> totals_of(const Point& point, std::optional<double> sum) {
   std::vector<NamedValue> values;
@@ -151,7 +151,7 @@ class MetricEvents {
   const bool joins_;
   OutputBudget& budget_;
   std::vector<Event> events_;
-  std::unordered_map<std::string, size_t> places_;  // By everything but the values.
+  std::unordered_map<std::string, size_t> places_;  // Event indexes, keyed without values.
 };
 
 }  // namespace

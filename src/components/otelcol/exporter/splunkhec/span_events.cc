@@ -12,7 +12,7 @@ namespace {
 
 std::string hex_text(std::string_view bytes) { return '"' + to_hex(bytes) + '"'; }
 
-// With a comma behind it; nothing if there are none.
+// Returns the JSON member "attributes" with a trailing comma, or "" if there are none.
 std::string attributes_member(const otlp::Attributes& attributes) {
   if (attributes.empty()) return {};
   return R"("attributes":)" +

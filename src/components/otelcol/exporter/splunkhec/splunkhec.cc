@@ -87,7 +87,7 @@ class HecSender final : public PieceWriter {
     co_return std::nullopt;
   }
 
-  // Nothing if the collector took it.
+  // Returns nothing if the collector accepted the request.
   Task<std::optional<Refusal>> post(const Post* post, StopToken stop) {
     if (post->token.find_first_of(std::string_view("\r\n\0", 3)) != std::string::npos) {
       co_return Refusal{.code = StatusCode::invalid_argument,

@@ -11,7 +11,7 @@
 namespace alloy::otelcol::exporter_syslog {
 namespace {
 
-constexpr std::string_view priority_default = "165";  // local4.notice
+constexpr std::string_view priority_default = "165";  // Facility local4, severity notice.
 constexpr std::string_view nil = "-";
 
 std::string attribute(const otlp::LogRecord& record, std::string_view name,
@@ -36,7 +36,7 @@ std::vector<const otlp::KeyValue*> sorted(const otlp::Attributes& attributes) {
   return pairs;
 }
 
-// RFC 5424, section 6.3.
+// Formats the structured data as in RFC 5424, section 6.3.
 std::string structured_data_of(const otlp::LogRecord& record) {
   const otlp::AnyValue* value = record.attributes.find("structured_data");
   std::string text;

@@ -13,7 +13,7 @@ constexpr auto enum_names(Protocol) {
   return std::array{EnumName{Protocol::rfc5424, "rfc5424"}, EnumName{Protocol::rfc3164, "rfc3164"}};
 }
 
-// With a line end.
+// Returns the message, including its line end.
 std::string format_message(Protocol protocol, const otlp::LogRecord& record);
 
 }  // namespace alloy::otelcol::exporter_syslog

@@ -48,7 +48,7 @@ struct Arguments {
 };
 
 struct Server {
-  std::string address;  // "host:port"
+  std::string address;  // The server as "host:port".
   bool is_udp = false;
   Protocol protocol = Protocol::rfc5424;
   bool counts_octets = false;
@@ -146,7 +146,7 @@ class SyslogSender final : public PieceWriter {
     CO_TRY(const auto connection,
            co_await net::dial({.address = server_.address, .port_usual = 0, .tls = server_.tls},
                               blocking_, deadline, std::move(stop)));
-    // A server that never closes only gets the time of a handshake to object.
+    // A server that never closes gets only as long as the handshake took to report an error.
     const Duration closing_timeout = stays_open_ ? real_clock().steady() - begun : Duration(3s);
     std::string bytes;
     Result<> written;
@@ -159,7 +159,7 @@ class SyslogSender final : public PieceWriter {
     }
     CO_TRY(co_await finish(connection.get(),
                            std::min(deadline, real_clock().steady() + closing_timeout)));
-    // A write that has met the reset leaves none for finish() to find.
+    // If a write has already failed on the connection reset, finish() won't see that reset.
     if (written || !closes_in_order_ || written.error().kind() != ErrorKind::failed) *sent = taken;
     co_return written;
   }

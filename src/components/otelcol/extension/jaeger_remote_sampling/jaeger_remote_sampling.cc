@@ -154,7 +154,7 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
 
   std::shared_ptr<Source> source_;
   SourceArguments source_arguments_;
-  Event changed_;  // There is another source.
+  Event changed_;  // Notified when the source is replaced.
   ReceiverServers servers_;
   Listener<net::grpc::Server, Listening<GrpcArguments>> grpc_;
   Listener<net::HttpServer, Listening<HttpArguments>> http_;

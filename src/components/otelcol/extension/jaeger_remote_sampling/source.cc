@@ -12,7 +12,7 @@ namespace {
 
 using Found = std::expected<Strategy, net::grpc::Status>;
 
-// A document that is known, perhaps of a file that is read again.
+// Serves strategies from a document, which may be a file that is reloaded.
 class DocumentSource final : public Source {
  public:
   DocumentSource(Strategies strategies, const SourceArguments& arguments, const Options& options)
@@ -61,7 +61,7 @@ class DocumentSource final : public Source {
   const Options& options_;
 };
 
-// Another server, which is asked for each request, unless its answers are kept for a while.
+// Asks another server for each request, unless its answers are cached for a while.
 class RemoteSource final : public Source {
  public:
   RemoteSource(std::shared_ptr<net::grpc::Client> client, const SourceArguments& arguments,
@@ -95,7 +95,7 @@ class RemoteSource final : public Source {
 
  private:
   static constexpr size_t kept_max = 10'000;
-  static constexpr size_t kept_name_bytes_max = 500;  // Clients choose the names.
+  static constexpr size_t kept_name_bytes_max = 500;  // Service names come from clients.
   struct Kept {
     Strategy strategy;
     SteadyTime until;

@@ -20,10 +20,10 @@ class Source {
   static Result<std::shared_ptr<Source>> create(const SourceArguments& arguments,
                                                 const Options& options);
 
-  // From any thread.
+  // This may be called from any thread.
   virtual Task<std::expected<Strategy, net::grpc::Status>> find(std::string service,
                                                                 StopToken stop) = 0;
-  // Keeps up to date until asked to stop.
+  // Keeps the strategies up to date until it is asked to stop.
   virtual Task<> run(StopToken stop);
 };
 

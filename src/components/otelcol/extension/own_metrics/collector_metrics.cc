@@ -9,10 +9,10 @@ namespace {
 struct Counterpart {
   std::string_view ours;
   std::string_view theirs;
-  std::string_view role = {};  // This label, with the component's id, replaces ours.
+  std::string_view role = {};  // The Collector's label for the component's id.
   std::pair<std::string_view, std::string_view> label = {};
-  std::string_view factor = {};  // Each value is multiplied by that of this family.
-  std::string_view help = {};    // It replaces that of our family.
+  std::string_view factor = {};  // A family whose values multiply ours.
+  std::string_view help = {};    // Replaces our family's help text.
 };
 
 constexpr std::string_view sent_points = "otelcol_exporter_sent_metric_points_total";
@@ -40,7 +40,7 @@ constexpr Counterpart counterparts[] = {
      "otelcol_exporter_queue_size",
      "exporter",
      {"data_type", "metrics"}},
-    // Dashboards divide the size by this. Beyond it, Prometheus' own queue would be full.
+    // Dashboards divide the queue size by this capacity, at which Prometheus' queue would be full.
     {"prometheus_remote_storage_shard_capacity",
      "otelcol_exporter_queue_capacity",
      "exporter",
@@ -69,7 +69,7 @@ constexpr Counterpart counterparts[] = {
      {"transport", "http"}},
 };
 
-// The Collector has no unit in these names, while ours end with its word.
+// The Collector has no unit in these names, while ours end with the unit.
 constexpr std::string_view names_without_unit[] = {
     "otelcol_deltatocumulative_streams_max_stale",
     "otelcol_kafka_exporter_bytes_uncompressed",

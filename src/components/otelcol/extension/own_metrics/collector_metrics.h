@@ -56,9 +56,9 @@ void join_components(MetricFamily& family, const CollectorIdentity& identity);
 
 // Returns the name that the family has in OTLP, or an empty text if it is none of the Collector's.
 std::string_view collector_name_of(const MetricFamily& family);
-// Returns such a name without the unit that only this program has in it.
+// Removes from a Collector metric's name the unit that only this program adds.
 std::string_view without_unit(std::string_view name);
-// Returns "s", "By" or nothing for such a name.
+// Returns the unit of a Collector metric's name: "s", "By" or nothing.
 std::string_view collector_unit_of(std::string_view name);
 // Returns the start of the process in Unix seconds, or 0.
 double process_start_of(const MetricFamilies& families);

@@ -286,7 +286,8 @@ class Action {
       const auto hash = [&] {
         pair.value = AnyValue::text(scratch.keep(std::string_view(hash_of(pair.value))));
       };
-      // One that both the key and the pattern name is hashed twice, as in Grafana Alloy.
+      // An attribute that matches both the key and the pattern is hashed twice, as in Grafana
+      // Alloy.
       if (!arguments_.key.empty() && pair.key == arguments_.key) hash();
       if (pattern_ && pattern_->matches(pair.key)) hash();
     }

@@ -243,7 +243,7 @@ class BatchProcessor final : public Processor<Arguments> {
   Mutex mutex_;
   std::array<std::vector<std::weak_ptr<Consumer>>, otlp::signal_count> next_ GUARDED_BY(mutex_);
   otlp::ClientKeys keys_ GUARDED_BY(mutex_);
-  std::set<size_t> groups_ GUARDED_BY(mutex_);  // Their hashes.
+  std::set<size_t> groups_ GUARDED_BY(mutex_);  // Hashes of the metadata combinations.
   size_t groups_max_ GUARDED_BY(mutex_) = 0;
 };
 
@@ -263,7 +263,7 @@ class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningCons
   ProcessorInput(std::shared_ptr<processor_batch::BatchProcessor> processor,
                  const Services& services)
       : LineRules(services), processor_(std::move(processor)) {}
-  // Batching changes no line, so its own arguments are no rule.
+  // Batching changes no log line, so the processor announces no rules of its own.
   void announce_rules(const outgoing::RuleDigests& /*own*/,
                       const std::vector<ConsumerPointer>& next) {
     LineRules::announce_rules({}, next);

@@ -285,12 +285,12 @@ class CumulativeToDelta final : public Processor<Arguments> {
     if (before.encoded.empty()) {
       const std::string& initial = settings_->arguments.initial_value;
       if constexpr (requires { point.read().min; }) {
-        // Those of later points can't be known.
+        // The minimum and maximum are removed, since later deltas can't have any.
         point.edit().min.reset();
         point.edit().max.reset();
       }
       const uint64_t start = point.read().start_time_unix_nano;
-      // Another tenant has got its counts.
+      // The point's counts so far have gone to another tenant.
       if (start != 0 && start < owner.came && time >= owner.left) return std::unexpected("initial");
       if (initial == "keep") point.edit().start_time_unix_nano = 0;
       if (initial == "keep" || (initial == "auto" && start >= started_ && start != time)) return {};
@@ -319,7 +319,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
   std::shared_ptr<const Settings> settings_ GUARDED_BY(mutex_);
   SeriesForks<LastPoint> forks_ GUARDED_BY(mutex_){options(), SeriesSteps<>()};
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};
-  SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
+  SeriesKeys keys_ GUARDED_BY(mutex_);  // The series keys of the current batch.
   SeriesTable<LastPoint> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
     // A batch holds the lock while it passes other components, and forgets stale series by itself.

@@ -79,7 +79,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   }
 
  private:
-  static constexpr int64_t buckets_max = 160;  // Of exponential histograms.
+  static constexpr int64_t buckets_max = 160;  // The limit for exponential histograms.
   static constexpr auto* points_name = "otelcol_deltatocumulative_datapoints_total";
   static constexpr auto* points_help =
       "total number of datapoints processed. may have 'error' attribute, if processing failed";
@@ -177,7 +177,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
     return true;
   }
 
-  // False: the point can't be added, and goes.
+  // Returns false if the point can't be added to its total, and is dropped.
   template <class Point>
   bool becomes_total(const ottl::Context& context, const Metric& metric, Lazy<Point>& point)
       REQUIRES(mutex_) {
@@ -247,8 +247,8 @@ class DeltaToCumulative final : public Processor<Arguments> {
   std::set<std::pair<uint64_t, otlp::Digest>> refused_ GUARDED_BY(mutex_);
   Scratch of_point_ GUARDED_BY(mutex_){4 << 10};
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};
-  SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
-  // These last points were passed on.
+  SeriesKeys keys_ GUARDED_BY(mutex_);  // The series keys of the current batch.
+  // The last total that was passed on for each series.
   SeriesTable<Total> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
     // A batch holds the lock while it passes other components, and forgets stale series by itself.

@@ -75,8 +75,8 @@ struct LogConditions {
   bool operator==(const LogConditions&) const = default;
 };
 
-// Its context is any text until the component runs, as in the original, so that a plain `validate`
-// takes it; --strict does not.
+// As in Grafana Alloy, any context passes until the component runs. So a plain `validate` accepts
+// an unknown one, but --strict doesn't.
 struct ConditionGroup {
   std::string context;
   std::vector<std::string> conditions;
@@ -91,13 +91,13 @@ struct ConditionGroup {
                                  "Conditions for items to drop, one of which must match."),
         optional<&T::error_mode>("error_mode", "Overrides the component's setting.").ours());
   }
-  // Nothing if it is to be inferred.
+  // Returns nothing if the context is to be inferred.
   Result<std::optional<Level>> level() const {
     if (context.empty()) return std::nullopt;
     if (const auto named = ottl::level_named(context)) return named;
     return fail(fmt::format("unknown context {}", quote(context)), ErrorKind::invalid);
   }
-  // Without a context the signal is not known here; the whole component is asked then.
+  // Without a context the signal is unknown here, so the whole component checks the conditions.
   std::vector<FieldError> check_strictly() const {
     const auto named = level();
     if (!named) return {{.field = "context", .message = named.error().message()}};
@@ -132,7 +132,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const FilterProgram> program;  // Made by validate().
+  std::shared_ptr<const FilterProgram> program;  // validate() compiles the program.
 
   static constexpr auto schema() {
     using T = Arguments;

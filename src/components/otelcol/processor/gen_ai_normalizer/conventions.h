@@ -17,8 +17,8 @@ using Names = std::map<std::string, std::string, std::less<>>;
 
 struct Vocabulary {
   Names attributes;
-  std::map<std::string, Names, std::less<>> values = {};  // The keys are the new attributes.
-  bool ignores_case = false;  // Then the values that are looked up are in lower case.
+  std::map<std::string, Names, std::less<>> values = {};  // Keyed by the new attribute's name.
+  bool ignores_case = false;  // If set, values are looked up in lower case.
 };
 
 // Returns nothing unless the name is "openinference" or "openllmetry".

@@ -12,7 +12,7 @@ namespace alloy::otelcol::gen_ai_normalizer {
 
 struct JoinedMessages {
   std::string json;
-  std::vector<std::string_view> keys;  // They are sorted, and the attributes own them.
+  std::vector<std::string_view> keys;  // The sorted keys, which the attributes own.
 };
 
 // `prefix` is "llm.input_messages." or "llm.output_messages.". Only attributes whose values are in

@@ -42,13 +42,13 @@ struct Counts {
 // is decoded at a time.
 class KeyTaker {
  public:
-  // Both outlive the items that take_from() returns.
+  // Both arguments must outlive the items that take_from() returns.
   KeyTaker(const std::vector<std::string>& keys, Scratch& of_batch)
       : keys_(keys), of_batch_(of_batch) {}
 
   template <class Item>
   struct Taken {
-    otlp::Attributes moved;  // The list and those in it are valid until the next call.
+    otlp::Attributes moved;  // The list and its contents are valid until the next call.
     Lazy<Item> rest;
   };
   template <class Item>

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t batch_bytes = size_t{1} << 20;
 
-// The fields in which a resource or scope has itself and its schema URL.
+// Encodes a resource or scope with its schema URL, as fields of the enclosing message.
 template <class Message>
 std::string encode_head(const otlp::Lazy<Message>& message, std::string_view schema_url) {
   std::string content;
@@ -123,7 +123,8 @@ LastPoints::Node LastPoints::make_node(Level level) const {
 void LastPoints::append_inner(Node& node, size_t& room, std::string& out) {
   while (node.passed < node.inner.size() && room > 0) {
     Node& inner = *node.inner[node.passed];
-    // A head is repeated in each batch, so a large one gets as many bytes of points.
+    // Each batch repeats its resources and scopes, so a large one gets at least as many bytes of
+    // points.
     room = std::max(room, inner.own.size());
     std::string content = inner.own;
     append_inner(inner, room, content);

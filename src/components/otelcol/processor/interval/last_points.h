@@ -15,7 +15,7 @@
 
 namespace alloy::otelcol::interval {
 
-// Not safe for several threads.
+// The class isn't thread-safe.
 class LastPoints {
  public:
   // Points of further series are refused.
@@ -24,10 +24,10 @@ class LastPoints {
 
   explicit LastPoints(size_t room_bytes) : room_bytes_(room_bytes) {}
 
-  // These tell where the next points come from. The argument has to live until the next call.
+  // These set the sender and metric of the next points. The argument must live until the next call.
   void begin_batch(const std::string& sender);
   void begin_metric(const ottl::Context& context);
-  // Keeps a point of that metric unless a later one is there. False if there is no room.
+  // Keeps a point of the current metric unless a later one is kept. Returns false if full.
   bool keep(const otlp::Attributes& attributes, uint64_t time, std::string_view encoded);
 
   // Hands all points over, in batches of about a MiB. Call it once.
@@ -35,11 +35,11 @@ class LastPoints {
 
  private:
   enum class Level : uint8_t { sender, resource, scope, metric, data };
-  // A message without those that it lists.
+  // A protobuf message without its nested list of messages.
   struct Node {
-    uint32_t field = 0;         // Its number in the message around it.
-    std::string own;            // Encoded; for a sender, its identity.
-    uint64_t time = 0;          // That of a point.
+    uint32_t field = 0;         // The field number in the parent message.
+    std::string own;            // The encoded fields, or a sender's identity.
+    uint64_t time = 0;          // The timestamp, if the node is a point.
     bool is_overtaken = false;  // A later point had no room, and has been passed on.
     std::vector<Node*> inner;
     size_t passed = 0;  // So many of the inner nodes have been passed on whole.

@@ -26,8 +26,8 @@ struct Workload : kubernetes::ClusterObject {
 struct PodContainer {
   std::string name;
   std::string image;
-  bool has_status = false;  // The other members are from its status.
-  std::string id;           // Without "containerd://".
+  bool has_status = false;  // If set, the members below come from the container's status.
+  std::string id;           // The id without a prefix such as "containerd://".
   std::string image_id;
   int64_t restarts = 0;
   bool operator==(const PodContainer&) const = default;
@@ -41,11 +41,11 @@ struct PodObject final : Workload {
   std::string node;
   bool is_on_host_network = false;
   bool is_finished = false;
-  std::vector<PodContainer> containers;  // Init containers and sidecars, too.
+  std::vector<PodContainer> containers;  // Includes init containers and sidecars.
   bool operator==(const PodObject&) const = default;
 };
 
-// The name of a type is what `from` calls it.
+// Each type has the name by which the argument `from` refers to it.
 extern const kubernetes::ObjectType pod_type;
 extern const kubernetes::ObjectType namespace_type;
 extern const kubernetes::ObjectType node_type;

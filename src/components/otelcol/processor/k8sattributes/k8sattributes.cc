@@ -31,7 +31,7 @@ std::shared_ptr<const Arguments> completed(const Arguments& arguments) {
   return copy;
 }
 
-// "resource_attribute/k8s.pod.name+connection"
+// Returns an association's name, such as "resource_attribute/k8s.pod.name+connection".
 std::string name_of(const AssociationArguments& association) {
   std::string name;
   for (const SourceArguments& source : association.sources) {
@@ -58,7 +58,7 @@ class PodAttributes final : public Processor<Arguments> {
     const MutexLock lock(mutex_);
     if (newest_ && newest_->arguments().about_cluster() == arguments->about_cluster()) return {};
     newest_ = std::make_shared<PodDirectory>(arguments, std::move(extraction));
-    // Otherwise the former directory serves until the new one is filled.
+    // Usually the former directory of pods serves until the new one is filled.
     if (directory_ == nullptr || arguments->passthrough) directory_ = newest_;
     is_ready_ = !arguments->wait_for_metadata || arguments->passthrough;
     if (is_running_) changed_.notify();
@@ -140,7 +140,7 @@ class PodAttributes final : public Processor<Arguments> {
     }
   }
 
-  // From now on nothing waits. A directory that isn't null takes the place of the former one.
+  // Stops holding batches back. If `filled` isn't null, it replaces the former directory.
   void release(const std::shared_ptr<PodDirectory>& filled) {
     MutexLock lock(mutex_);
     if (filled != nullptr && filled != newest_) return;  // The arguments have changed again.
@@ -193,11 +193,11 @@ class PodAttributes final : public Processor<Arguments> {
   Event changed_;
 
   Mutex mutex_;
-  std::shared_ptr<PodDirectory> newest_ GUARDED_BY(mutex_);  // The one for the last arguments.
+  std::shared_ptr<PodDirectory> newest_ GUARDED_BY(mutex_);  // Built for the latest arguments.
   std::shared_ptr<const PodDirectory> directory_ GUARDED_BY(mutex_);
   bool is_ready_ GUARDED_BY(mutex_) = true;
   bool is_running_ GUARDED_BY(mutex_) = false;
-  HeldBatches held_ GUARDED_BY(mutex_);  // Until the pods are known.
+  HeldBatches held_ GUARDED_BY(mutex_);  // Batches held until the pods are known.
 };
 
 }  // namespace

@@ -8,8 +8,8 @@ constexpr std::string_view container_id = "container.id";
 // Empty if the pod can't be found by this source.
 std::string value_of(const SourceArguments& source, const PodObject& pod, const Facts& facts) {
   const bool is_connection = source.from == "connection";
-  // All such pods of a node have the same address. An attribute with the address of a pod counts
-  // all the same, as in Grafana Alloy.
+  // A node's pods on the host network all have the same address. An attribute with a pod's address
+  // still counts, as in Grafana Alloy.
   if (is_connection && pod.is_on_host_network) return "";
   if (is_connection || source.name == "host.name" || source.name == "ip") return pod.ip;
   const auto found = facts.find(source.name);

@@ -23,14 +23,14 @@ class PodDirectory {
   PodDirectory(std::shared_ptr<const Arguments> arguments, Extraction extraction)
       : arguments_(std::move(arguments)), extraction_(std::move(extraction)) {}
 
-  // These are called on one strand.
+  // The following methods are called on one strand.
   void apply(std::span<const kubernetes::ObjectWatch::Change> changes, SteadyTime now);
   // A deleted pod is kept for the grace period, because its last telemetry may still arrive. This
   // forgets older ones, and returns when to call it again.
   SteadyTime forget_deleted(SteadyTime now);
   size_t size() const { return pods_.size(); }
 
-  // These are thread-safe.
+  // The following methods are thread-safe.
   const Arguments& arguments() const { return *arguments_; }
   // Returns null if there is no such pod, or if it is to be ignored.
   std::shared_ptr<const PodFacts> find_pod(std::string_view key) const;
@@ -38,8 +38,8 @@ class PodDirectory {
   std::shared_ptr<const Facts> find(const kubernetes::ObjectType& type, std::string_view id) const;
 
  private:
-  // Several pods may claim the same address, because a finished one keeps its own in its status.
-  // Of those with the same key, the greatest wins.
+  // Several pods may claim the same address, because a finished pod keeps it in its status. Among
+  // claims with the same key, the one that compares greatest wins.
   struct Claim {
     std::string key;
     bool is_alive = false;
@@ -57,7 +57,7 @@ class PodDirectory {
   struct KnownPod {
     std::shared_ptr<const PodObject> pod;
     std::vector<Claims::iterator> claims;
-    SteadyTime kept_until = SteadyTime::max();  // It is earlier once the pod is deleted.
+    SteadyTime kept_until = SteadyTime::max();  // Only a deleted pod has a real deadline.
   };
   using FactsById = std::map<std::string, std::shared_ptr<const Facts>, std::less<>>;
 
@@ -70,8 +70,8 @@ class PodDirectory {
   const std::shared_ptr<const Arguments> arguments_;
   const Extraction extraction_;
   ClusterContext around_;
-  std::map<std::string, KnownPod> pods_;                   // By uid and name.
-  std::map<std::string, std::set<KnownPod*>> dependents_;  // By the uid of an owner.
+  std::map<std::string, KnownPod> pods_;                   // Keyed by uid and name.
+  std::map<std::string, std::set<KnownPod*>> dependents_;  // Pods by the uid of their owner.
   std::deque<std::pair<SteadyTime, std::string>> deleted_;
   // The uids of owners that are gone. They are remembered for as long as any of their pods is.
   std::set<std::string> deleted_owners_;

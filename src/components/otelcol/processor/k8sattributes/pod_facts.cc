@@ -10,16 +10,16 @@
 namespace alloy::otelcol::k8sattributes {
 namespace {
 
-// "web" of "web-6c45f8d6f6". Empty if no deployment has made the replica set: only those label
-// their pods with the hash at the end of its name.
+// Returns "web" for the replica set "web-6c45f8d6f6". Returns "" if no deployment made it, since
+// only deployments label their pods with the hash at the end of that name.
 std::string deployment_of(std::string_view replica_set, const PodObject& pod) {
   const std::string* hash = pod.meta.label("pod-template-hash");
   if (hash == nullptr || hash->empty() || !replica_set.ends_with("-" + *hash)) return "";
   return std::string(replica_set.substr(0, replica_set.size() - hash->size() - 1));
 }
 
-// "nightly" of "nightly-29971089". A cron job appends the minutes since 1970; other numbers, such
-// as dates, aren't within a day of the pod's creation.
+// Returns "nightly" for the job "nightly-29971089". A cron job appends the minutes since 1970;
+// other numbers, such as dates, aren't within a day of the pod's creation.
 std::string cron_job_of(std::string_view job, const PodObject& pod) {
   constexpr size_t digits = 8;
   const size_t dash = job.rfind('-');
@@ -101,7 +101,7 @@ bool Extraction::ignores(const PodObject& pod) const {
 
 void Extraction::apply(const std::vector<Rule>& rules, std::string_view kind, std::string_view what,
                        const kubernetes::Texts& texts, Facts& facts) {
-  // Workloads came after the semantic conventions had settled on the singular.
+  // Workloads were added after the semantic conventions had changed "labels" to "label".
   const bool is_plural = kind == "pod" || kind == "namespace" || kind == "node";
   for (const auto& [rule, keys] : rules) {
     if (rule.from != kind) continue;

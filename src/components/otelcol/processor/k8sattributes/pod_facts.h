@@ -17,7 +17,7 @@ struct ContainerFacts {
   std::string name;
   std::string id;
   Facts attributes;
-  // These hold only for the present run of the container, which began after so many restarts.
+  // `of_run` only holds for the container's present run, which began after `restarts` restarts.
   int64_t restarts = 0;
   Facts of_run;
 };

@@ -10,7 +10,7 @@
 namespace alloy::otelcol::k8sattributes {
 
 struct Association {
-  const AssociationArguments* used = nullptr;  // The first whose sources the resource has.
+  const AssociationArguments* used = nullptr;  // The first association that fits the resource.
   bool has_pod = false;
   auto operator<=>(const Association&) const = default;
 };

@@ -80,7 +80,7 @@ class MetricStartTime final : public Processor<Arguments> {
  private:
   static constexpr size_t series_max = 1'000'000;
 
-  // Whole seconds by themselves: both together have more digits than a double.
+  // The whole seconds are converted separately, as a double lacks the digits for nanoseconds.
   static uint64_t nanoseconds_of(double seconds) {
     if (!(seconds > 0) || seconds >= 1e10) return 0;
     const double whole = std::floor(seconds);
@@ -90,8 +90,8 @@ class MetricStartTime final : public Processor<Arguments> {
 
   struct Series {
     uint64_t start = 0;
-    std::string first;  // Encoded: what is taken off; empty after a reset.
-    std::string last;   // Encoded, as it came; empty: there was none.
+    std::string first;  // The encoded point to subtract; empty after a reset.
+    std::string last;   // The last point as it was received, or empty.
     uint64_t time = 0;  // The time of the last point.
 
     size_t bytes() const { return first.size() + last.size(); }
@@ -157,7 +157,7 @@ class MetricStartTime final : public Processor<Arguments> {
     return start_metric_ || (metric.sum.exists() && arguments_.strategy == "true_reset_point");
   }
 
-  // True if the series began again between the two.
+  // Tells whether the series was reset between the two points.
   template <class Point>
   static bool is_reset(const Point& point, const Point& before) {
     if constexpr (requires { point.value; }) {
@@ -169,7 +169,7 @@ class MetricStartTime final : public Processor<Arguments> {
     }
   }
 
-  // False: it is the first point of a series whose values are counted from there.
+  // Returns false for a series' first point if later values are counted from it.
   template <class Point>
   bool gets_start(const ottl::Context& context, const Metric& metric, const Lazy<Point>& point,
                   uint64_t process_start) REQUIRES(mutex_) {
@@ -222,7 +222,7 @@ class MetricStartTime final : public Processor<Arguments> {
   Arguments arguments_ GUARDED_BY(mutex_);
   std::optional<SearchExpression> start_metric_ GUARDED_BY(mutex_);
   SeriesSteps<Series> steps_ GUARDED_BY(mutex_);
-  SeriesKeys keys_ GUARDED_BY(mutex_);  // For the current batch.
+  SeriesKeys keys_ GUARDED_BY(mutex_);  // The series keys of the current batch.
   SeriesTable<Series> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
     const MutexLock lock(mutex_);

@@ -84,10 +84,10 @@ struct Arguments {
   }
 };
 
-// The randomness that Grafana Alloy makes of any bytes: 14 bits decide, as they always did; the
-// others fill it up.
+// Hashes bytes to a randomness value as Grafana Alloy does: 14 bits of the hash decide, and the
+// other bits are filler.
 uint64_t hashed_randomness(std::string_view bytes, uint32_t seed) {
-  uint32_t hash = 0x811c9dc5;  // FNV-1a
+  uint32_t hash = 0x811c9dc5;  // The hash function is FNV-1a.
   const auto add = [&hash](unsigned char byte) { hash = (hash ^ byte) * 0x01000193; };
   for (int i = 0; i < 4; ++i) add(static_cast<unsigned char>(seed >> (8 * i)));
   for (const char c : bytes) add(static_cast<unsigned char>(c));
@@ -98,12 +98,12 @@ uint64_t hashed_randomness(std::string_view bytes, uint32_t seed) {
 
 enum class Mode : uint8_t { never, hash_seed, equalizing, proportional };
 
-// The decision about an item rests on this.
+// The facts on which the sampling decision for an item rests.
 struct Evidence {
-  std::string_view policy = "missing_randomness";  // What the randomness comes from.
+  std::string_view policy = "missing_randomness";  // The source of the randomness.
   std::optional<uint64_t> randomness;
-  std::optional<uint64_t> threshold;  // With which the item came.
-  bool is_clear = true;  // False: its sampling information is malformed, or from another mode.
+  std::optional<uint64_t> threshold;  // The threshold that the item arrived with.
+  bool is_clear = true;  // False if the sampling information is malformed or from another mode.
   bool is_kept = false;
 };
 
@@ -205,7 +205,7 @@ class Sampler {
     return threshold_of(before * ratio, precision);
   }
 
-  // Uses what the item says of earlier sampling. Hashes don't go with that.
+  // Uses the item's information from earlier sampling, which the hash_seed mode can't work with.
   Evidence evidence_of(std::optional<uint64_t> randomness, std::optional<uint64_t> threshold,
                        std::string_view trace_id) const {
     if (mode_ == Mode::never) {
@@ -284,7 +284,7 @@ class Sampler {
 
   Arguments arguments_;
   float percentage_;
-  uint32_t share_of_hashes_;  // How many of 0x4000.
+  uint32_t share_of_hashes_;  // The number of hash values to keep, out of 0x4000.
   Mode mode_;
   otlp::UsedFields used_of_spans_;
   otlp::UsedFields used_of_logs_;
@@ -310,7 +310,7 @@ class ProbabilisticSampler final : public Processor<Arguments> {
     const std::shared_ptr<const Sampler> sampler = sampler_.get();
     const bool is_traces = batch.signal == otlp::Signal::traces;
     EditedBatch edited(batch, options().clock);
-    std::map<std::pair<std::string_view, bool>, size_t> judged;  // By policy and decision.
+    std::map<std::pair<std::string_view, bool>, size_t> judged;  // Counts by policy and decision.
     const auto judge = [&](ottl::Context& context) -> Result<Verdict> {
       const Evidence evidence = is_traces ? sampler->judge_span(*context.span, context.scratch)
                                           : sampler->judge_log(*context.log, context.scratch);

@@ -62,16 +62,16 @@ bool is_url(std::string_view text) {
   return text.contains('/') && text.find_first_of(" \t\r\n\"") == std::string_view::npos;
 }
 
-// Where a value is. Logs often don't say which database a query is for.
+// The place of a value in an item. Logs often don't say which database a query is for.
 enum class Place : uint8_t { attribute, log_attribute, log_body };
 
 // Tells where a value was found; its key isn't enough to choose a sanitizer.
 struct Origin {
   Place place = Place::attribute;
-  std::optional<Database> database;  // What the item says about itself.
+  std::optional<Database> database;  // The database that the item itself names.
 };
 
-// A key with those around it. Many values can share a long one, so it is only spelled out for a
+// A key with its parent keys. Many values can share a long path, so it is only built as text for a
 // summary that shows it.
 struct KeyPath {
   std::string_view key;
@@ -116,7 +116,7 @@ class Redactor {
     return redactor;
   }
 
-  // `edit()` gives the same attributes to change.
+  // `edit()` returns the same attributes in a writable form.
   void redact(const Attributes& attributes, const auto& edit, const Origin& origin,
               Scratch& scratch, otlp::RequestBudget& budget) const {
     if (attributes.empty()) return;
@@ -146,7 +146,7 @@ class Redactor {
       redact_inside({}, body, summary, scratch);
     } else {
       change_value("", {"body"}, body, {.place = Place::log_body}, summary, scratch);
-      // A single value that is allowed is no change to tell of.
+      // A body that is a single allowed value isn't reported in the summary.
       summary.allowed.clear();
     }
     Attributes notes;
@@ -191,7 +191,7 @@ class Redactor {
            std::ranges::find(arguments_.allowed_keys, key) != arguments_.allowed_keys.end();
   }
 
-  // False: it goes.
+  // Returns false if the value is to be removed.
   bool redact_value(std::string_view key, const KeyPath& path, AnyValue& value,
                     const Origin& origin, Summary& summary, Scratch& scratch) const {
     if (is_ignored(key)) {
@@ -264,7 +264,7 @@ class Redactor {
     value = AnyValue::text(scratch.keep(std::string_view(text)));
   }
 
-  // A whole value behind a mask, each of its lines by itself.
+  // Masks a whole value, line by line.
   AnyValue masked(std::string_view text, otlp::RequestBudget& budget, Scratch& scratch) const {
     std::string result;
     for (size_t at = 0; at <= text.size() && !budget.is_exceeded();) {
@@ -276,8 +276,7 @@ class Redactor {
     return AnyValue::text(scratch.keep(std::string_view(result)));
   }
 
-  // Most texts of logs and names of spans are no queries: what surely is none for the database has
-  // to stay.
+  // Most log texts and span names aren't queries, so text that surely isn't one stays unchanged.
   static bool may_be_query(Database database, std::string_view text) {
     switch (database) {
       case Database::sql:
@@ -335,7 +334,7 @@ class Redactor {
     return function == "hmac-sha256" ? hmac_sha256_hex(key, text) : hmac_sha512_hex(key, text);
   }
 
-  // A hash is far longer than an empty line or a digit.
+  // Masks are charged to the budget, since a hash is far longer than an empty line or a digit.
   void append_mask(std::string_view text, otlp::RequestBudget& budget, std::string& out) const {
     if (budget.is_exceeded()) return;
     const std::string made = mask(text);

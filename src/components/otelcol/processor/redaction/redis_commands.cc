@@ -18,7 +18,7 @@ struct RedisRule {
   enum class Others : uint8_t {
     stay,    // Only `first` is a value.
     go,      // One "?" stands for all from `first` on.
-    repeat,  // Each `step` arguments further there is another value.
+    repeat,  // Every `step`-th argument from `first` on is a value.
   };
 
   std::string_view commands;  // Each name has a blank before and after it.
@@ -88,7 +88,7 @@ Words take_redis_command(std::string_view& text) {
 
 void hide_values(Words& words) {
   if (words.size() < 2) return;
-  if (to_upper(words[0]) == "BITFIELD") {  // BITFIELD key SET type offset value ...
+  if (to_upper(words[0]) == "BITFIELD") {  // The syntax is BITFIELD key SET type offset value ...
     for (size_t i = 2; i + 3 < words.size(); ++i) {
       if (to_upper(words[i]) == "SET") words[i + 3] = "?";
     }

@@ -19,7 +19,7 @@ bool is_name(char c) {
          static_cast<unsigned char>(c) >= 0x80;
 }
 
-// Words stay. Their second character may be anything, as in "v1" and "k8s-nodes".
+// Tells whether a URL part is plain words. Any second character passes, as in "v1" or "k8s-nodes".
 bool is_plain(std::string_view part) {
   for (size_t i = 0; i < part.size(); ++i) {
     if (i != 1 && !is_letter(part[i]) && !std::string_view("-_. ").contains(part[i])) return false;
@@ -29,9 +29,9 @@ bool is_plain(std::string_view part) {
 
 // The dialects of SQL differ in what is quoted text, which may be private.
 struct SqlDialect {
-  bool has_backslashes = false;            // 'it\'s'
-  bool has_dollar_quotes = false;          // $$text$$ and $tag$text$tag$
-  bool has_text_in_double_quotes = false;  // Elsewhere it is a name.
+  bool has_backslashes = false;            // Backslashes escape, as in 'it\'s'.
+  bool has_dollar_quotes = false;          // Strings may be $$text$$ or $tag$text$tag$.
+  bool has_text_in_double_quotes = false;  // If false, double quotes enclose a name.
 };
 
 SqlDialect dialect_of(Database database) {
@@ -61,7 +61,7 @@ size_t end_of_quoted(std::string_view query, size_t at, bool has_backslashes) {
   return query.size();
 }
 
-// The same for text between $$ or between tags. Returns `at` if there is none: $1 is a parameter.
+// Returns the end of a string between $$ or tags, or `at` if there is none: $1 is a parameter.
 size_t end_of_dollar_quoted(std::string_view query, size_t at) {
   size_t tag_end = at + 1;
   while (tag_end < query.size() && query[tag_end] != '$' && is_name(query[tag_end])) ++tag_end;
@@ -136,7 +136,7 @@ std::string sanitize_sql(std::string_view query, const SqlDialect& dialect) {
     } else if (const size_t literal_end = end_of_literal(query, at, dialect); literal_end > at) {
       result += '?';
       at = literal_end;
-    } else if (c == '"' || c == '`') {  // A name.
+    } else if (c == '"' || c == '`') {  // A quoted identifier stays.
       const size_t end = query.find(c, at + 1);
       copy_to(end == std::string_view::npos ? end : end + 1);
     } else if (is_name(c)) {
@@ -157,7 +157,7 @@ std::string sanitize_sql(std::string_view query, const SqlDialect& dialect) {
 // JSON without blanks, and with "?" for every value; anything else becomes "?" as a whole.
 std::string sanitize_json(std::string_view query) {
   std::string result;
-  std::vector<char> open;  // Brackets.
+  std::vector<char> open;  // The stack of open brackets.
   bool is_key = false;
   for (size_t at = 0; at < query.size();) {
     const char c = query[at];
@@ -259,7 +259,7 @@ std::string sanitize_query(Database database, std::string_view query) {
     case Database::redis:
     case Database::valkey:
       return sanitize_redis(query);
-    case Database::memcached:  // Values stand on lines of their own.
+    case Database::memcached:  // Only the first line stays, since values follow it.
       return std::string(trim(query.substr(0, query.find_first_of("\r\n"))));
     case Database::mongo:
     case Database::opensearch:

@@ -8,11 +8,11 @@
 
 namespace alloy::otelcol::redaction {
 
-// "/users/*/profile": parts that are no plain words become an asterisk; the query goes.
+// Replaces parts that aren't plain words with "*" ("/users/*/profile"), and drops the query.
 std::string sanitize_url(std::string_view url);
 
 enum class Database : uint8_t {
-  sql,  // Any, or one that is unknown.
+  sql,  // Any SQL database, or an unknown one.
   redis,
   valkey,
   memcached,

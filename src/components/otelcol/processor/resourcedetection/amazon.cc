@@ -76,7 +76,7 @@ Task<Result<Labels>> tags_from_api(Search search, const Identity* identity) {
   co_return tags;
 }
 
-// Only where the owner of the machine lets its metadata have them.
+// Reads the tags from the instance metadata, which has them only if the owner allows it.
 Task<Result<Labels>> tags_from_machine(aws::MachineMetadata* machine, StopToken stop) {
   const std::string folder = "/latest/meta-data/tags/instance";
   CO_TRY(const std::string names, co_await machine->get(folder, stop));
@@ -91,7 +91,7 @@ Task<Result<Labels>> tags_from_machine(aws::MachineMetadata* machine, StopToken 
   co_return tags;
 }
 
-// "arn:aws:logs:<region>:<account>:log-group:<group>"
+// Returns "arn:aws:logs:<region>:<account>:log-group:<group>".
 std::string log_group_arn(const JsonNode& log, std::string_view account) {
   return fmt::format("arn:aws:logs:{}:{}:log-group:{}", log["awslogs-region"].text(), account,
                      log["awslogs-group"].text());
@@ -212,7 +212,7 @@ Task<Result<Facts>> detect_ecs(Search search) {
   CO_TRY(const auto document, JsonDocument::parse(body));
   const JsonNode task = document.root();
   const std::string_view arn = task["TaskARN"].text();
-  // "arn:aws:ecs:<region>:<account>:task/<cluster>/<id>"
+  // A task's ARN has the form "arn:aws:ecs:<region>:<account>:task/<cluster>/<id>".
   std::vector<std::string_view> parts;
   for (const std::string_view part : split(arn, ':')) parts.push_back(part);
   parts.resize(std::max<size_t>(parts.size(), 6));

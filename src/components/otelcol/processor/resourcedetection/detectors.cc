@@ -86,7 +86,7 @@ Task<> ask_with_retries(std::string_view name, const Search* search, Result<Fact
   count_detection(search->options->metrics, name, *out, clock.steady() - began);
 }
 
-// 0: there is no limit.
+// A timeout of 0 means no limit.
 Task<> stop_after(Clock* clock, Duration timeout, StopSource source) {
   if (timeout <= Duration::zero()) co_return;
   co_await clock->sleep(timeout, source.get_token());
@@ -149,7 +149,7 @@ Task<Detected> detect(std::shared_ptr<const Arguments> arguments, const Options&
     if (answers[i]) {
       const bool has_conventions = names[i] != "env" && names[i] != "dynatrace";
       all.has_schema = all.has_schema || (has_conventions && !answers[i]->empty());
-      all.facts.merge(*answers[i]);  // Earlier ones stay.
+      all.facts.merge(*answers[i]);  // The values of earlier detectors win.
       continue;
     }
     const Error& error = answers[i].error();

@@ -13,7 +13,7 @@ struct Detected {
   std::string problem;      // The reason why a required result is missing.
 };
 
-// Asks all detectors of the arguments side by side, for at most as long as the arguments allow. Who
+// Runs all configured detectors concurrently, for at most the configured timeout. A detector that
 // doesn't answer adds nothing, and is logged.
 Task<Detected> detect(std::shared_ptr<const Arguments> arguments, const Options& options,
                       StopToken stop);

@@ -23,8 +23,8 @@ struct Fact {
 };
 using Facts = std::map<std::string, Fact>;
 
-// Gathers what a detector finds, as far as it is wanted. Of several values of one name the first
-// stays.
+// Collects the enabled attributes that a detector finds. If a name has several values, the first
+// one stays.
 class Findings {
  public:
   template <const auto& attributes>
@@ -43,7 +43,7 @@ class Findings {
     if (!values.empty() && wants(name))
       facts_.try_emplace(std::move(name), Fact{.values = std::move(values), .is_list = true});
   }
-  // For names that no block switches, such as those of a machine's tags.
+  // Adds an attribute that no block can switch off, such as a machine's tag.
   void add_label(std::string name, std::string_view value) {
     facts_.try_emplace(std::move(name), Fact{.values = {std::string(value)}, .is_list = false});
   }
@@ -69,7 +69,7 @@ using Detect = Task<Result<Facts>> (*)(Search search);
 // The timeout for the first response of a metadata service, which is always very close.
 inline constexpr Duration metadata_timeout_max = 2s;
 
-// The local kinds, and those that ask a server that the user runs.
+// The local detectors, and those that ask a server that the user runs.
 Task<Result<Facts>> detect_environment(Search search);
 Task<Result<Facts>> detect_system(Search search);
 Task<Result<Facts>> detect_heroku(Search search);
@@ -81,13 +81,13 @@ Task<Result<Facts>> detect_docker(Search search);
 Task<Result<Facts>> detect_openshift(Search search);
 Task<Result<Facts>> detect_node(Search search);
 Task<Result<Facts>> detect_kubeadm(Search search);
-// Clouds that need more than a table.
+// Detectors of clouds that the table of platforms can't describe.
 Task<Result<Facts>> detect_ec2(Search search);
 Task<Result<Facts>> detect_ecs(Search search);
 Task<Result<Facts>> detect_eks(Search search);
 Task<Result<Facts>> detect_gcp(Search search);
 
-// "a=b,c=d%20e", as in OTEL_RESOURCE_ATTRIBUTES.
+// Parses a list such as "a=b,c=d%20e", as in OTEL_RESOURCE_ATTRIBUTES.
 Result<Facts> parse_attributes(std::string_view text);
 // The value of a line "key<separator>value", without quotes.
 std::string value_in(std::string_view text, std::string_view key, char separator);

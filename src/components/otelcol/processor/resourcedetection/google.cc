@@ -21,7 +21,7 @@ enum class Kind : unsigned char {
   app_flexible,
 };
 
-// "projects/123/zones/us-east4-b" ends with what is asked for.
+// Returns the last part of a path such as "projects/123/zones/us-east4-b".
 std::string last_part(std::string_view path) {
   return std::string(path.substr(path.rfind('/') + 1));
 }
@@ -45,7 +45,7 @@ class GoogleMachine {
                                answer ? answer->status_line : answer.error().message()),
                    ErrorKind::not_found);
   }
-  // Empty where it says nothing.
+  // Returns an empty text if the metadata service has no answer.
   Task<std::string> get(std::string path) {
     const auto answer = co_await search_.cloud_context->ask(
         cloud_tokens::ask_google_machine(*search_.cloud_context, "/instance/" + path),
@@ -87,8 +87,8 @@ Task<> add_machine(GoogleMachine* machine, Findings* findings) {
   co_await machine->add("host.name", "name", findings);
   co_await machine->add("gcp.gce.instance.hostname", "hostname", findings);
   co_await machine->add("gcp.gce.instance.name", "name", findings);
-  // "projects/123/zones/us-east4-b/instanceGroupManagers/x", or regions: who made the machine. The
-  // blocks that switch these attributes are called a little differently.
+  // The machine's creator is "projects/123/zones/us-east4-b/instanceGroupManagers/x", or the same
+  // with "regions". The blocks that enable these attributes have slightly different names.
   std::vector<std::string> parts;
   const std::string maker = co_await machine->get("attributes/created-by");
   for (const std::string_view part : split(maker, '/')) parts.emplace_back(part);

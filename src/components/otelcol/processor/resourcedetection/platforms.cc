@@ -286,12 +286,12 @@ Task<Result<Facts>> ask_platform(const Platform* platform, Search search) {
     CO_TRY(body, co_await asker.ask(platform->document));
   }
   CO_TRY(const auto document, JsonDocument::parse(body));
-  bool is_known = has_document;  // Tells whether this is such a machine.
+  bool is_known = has_document;  // The machine is known to be on this platform.
   for (const Source& source : platform->sources) {
     std::string value;
     if (source.from == constant) value = source.what;
     if (source.from == member) value = member_of(document.root(), source.what);
-    // Some clouds answer at the same address, but call what tells their machines apart differently.
+    // Several clouds answer at the same address, but their field for the machine's id differs.
     if (source.from == member && source.attribute == "host.id" && value.empty())
       co_return fail(fmt::format("the metadata have no {}", source.what), ErrorKind::not_found);
     if (source.from == answer && (!is_known || findings.wants(source.attribute))) {

@@ -1,5 +1,5 @@
-// Clouds that tell each machine about itself by HTTP, each in its own words: a table of where they
-// are asked, and which part of the answer becomes which attribute.
+// A table of the clouds that have an HTTP metadata service: where to ask each one, and which part
+// of its answer becomes which attribute.
 #pragma once
 
 #include <span>
@@ -14,7 +14,7 @@ namespace alloy::otelcol::resourcedetection {
 
 // The source of an attribute.
 enum class From : unsigned char {
-  constant,  // Always this text.
+  constant,  // A fixed text.
   member,    // A member of the platform's document: "region.regioncode".
   answer,    // The complete response of a separate path.
 };
@@ -29,8 +29,8 @@ struct Source {
 // A platform that hands out a token first, and wants to see it with each request.
 struct TokenRule {
   std::string_view path;
-  std::pair<std::string_view, std::string_view> lifetime;  // A header field of the request for it.
-  std::string_view header;  // The header that contains it afterwards.
+  std::pair<std::string_view, std::string_view> lifetime;  // A header of the token request.
+  std::string_view header;  // The header that carries the token in later requests.
 };
 
 struct Platform {
@@ -41,14 +41,14 @@ struct Platform {
   // The path of a JSON document; without one, the first path of the sources tells whether this is
   // such a machine.
   std::string_view document = {};
-  std::pair<std::string_view, std::string_view> header = {};  // Goes with each request.
+  std::pair<std::string_view, std::string_view> header = {};  // A header for each request.
   TokenRule token = {};
-  bool is_cluster = false;  // Only where the program runs in Kubernetes.
-  // Tags and the like, which users name.
+  bool is_cluster = false;  // The detector only applies in Kubernetes.
+  // Adds attributes whose names users choose, such as tags.
   Result<> (*add_more)(const Arguments&, const JsonNode& document, Findings&) = nullptr;
 };
 
-// Null for other detectors.
+// Returns null if the detector isn't in the table of platforms.
 const Platform* find_platform(std::string_view detector);
 
 Task<Result<Facts>> ask_platform(const Platform* platform, Search search);

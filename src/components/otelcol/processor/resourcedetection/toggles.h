@@ -14,7 +14,7 @@ struct KnownAttribute {
   static constexpr std::string_view description = "Whether this attribute is added.";
 
   std::string_view name;
-  bool is_usual = true;  // Added unless it is switched off.
+  bool is_usual = true;  // The attribute is enabled by default.
 };
 
 struct Toggle {

@@ -137,7 +137,7 @@ struct Program {
       const std::string_view key = scratch.keep(std::string_view(names[i]));
       span.attributes.set(scratch, key, otlp::AnyValue::text(groups[i]));
       const auto at = static_cast<size_t>(groups[i].data() - before.data());
-      if (at < copied) continue;  // Within a group before it.
+      if (at < copied) continue;  // The group is nested in an earlier one.
       changed += before.substr(copied, at - copied);
       fmt::format_to(std::back_inserter(changed), "{{{}}}", names[i]);
       copied = at + groups[i].size();

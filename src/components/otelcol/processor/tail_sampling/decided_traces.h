@@ -38,7 +38,7 @@ class DecidedTraces {
     slots_[slot] = static_cast<uint32_t>(oldest_ + 1);
     oldest_ = (oldest_ + 1) % ring_.size();
   }
-  // The oldest first.
+  // Returns all keys, oldest first.
   std::vector<TraceKey> all() const {
     std::vector<TraceKey> keys(ring_.size());
     std::rotate_copy(ring_.begin(), ring_.begin() + static_cast<ptrdiff_t>(oldest_), ring_.end(),
@@ -47,7 +47,7 @@ class DecidedTraces {
   }
 
  private:
-  static constexpr uint32_t vacant = 0;  // Other slots hold a place in the ring plus one.
+  static constexpr uint32_t vacant = 0;  // A used slot holds an index in the ring plus one.
 
   size_t home_of(const TraceKey& key) const { return hash_(key) & (slots_.size() - 1); }
   size_t after(size_t slot) const { return (slot + 1) & (slots_.size() - 1); }
@@ -76,9 +76,9 @@ class DecidedTraces {
   }
 
   size_t size_max_ = 0;
-  size_t oldest_ = 0;  // Once the ring is full.
+  size_t oldest_ = 0;  // The index of the oldest key, once the ring is full.
   std::vector<TraceKey> ring_;
-  std::vector<uint32_t> slots_;  // At least twice as many as keys; a power of two.
+  std::vector<uint32_t> slots_;  // The size is a power of two, and at least twice the keys.
   TraceKeyHash hash_;
 };
 

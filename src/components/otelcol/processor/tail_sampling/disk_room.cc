@@ -10,7 +10,7 @@
 namespace alloy::otelcol::tail_sampling {
 namespace {
 
-// Small enough to be given back soon, large enough to be few.
+// Files are small enough to be freed soon, and large enough to keep their number low.
 constexpr uint64_t file_bytes_max = 32 << 20;
 
 }  // namespace
@@ -32,7 +32,7 @@ struct DiskRoom::File {
 
 Result<std::shared_ptr<DiskRoom::File>> DiskRoom::make_file() const {
   TRY(make_private_folder(folder_));
-  // At most half of what the disk could give: queues need it more, and theirs would lose data.
+  // Traces use at most half of the available disk space, since queues would lose data without it.
   struct statvfs disk{};
   if (::statvfs(folder_.c_str(), &disk) == 0 &&
       uint64_t{disk.f_bavail} * disk.f_frsize < *bytes_ + file_bytes_max) {
@@ -47,7 +47,7 @@ Result<std::shared_ptr<DiskRoom::File>> DiskRoom::make_file() const {
 
 Result<> DiskRoom::check_room(uint64_t bytes) {
   if (*bytes_ + bytes <= bytes_max_) return {};
-  current_.reset();  // Or the last file would never go.
+  current_.reset();  // Otherwise, the last file would never be freed.
   return fail("the room on disk is full", ErrorKind::full);
 }
 
@@ -55,7 +55,7 @@ Result<DiskRoom::Piece> DiskRoom::write(std::string_view bytes) {
   TRY(check_room(bytes.size()));
   if (!current_ || current_->size + bytes.size() > file_bytes_max) {
     auto made = make_file();
-    // A disk that is full refuses for all alike: that is not our limit.
+    // The error drops its kind, since a full disk isn't the same as reaching our own limit.
     if (!made) return fail(made.error().message());
     current_ = *std::move(made);
   }

@@ -27,9 +27,9 @@ class DiskRoom {
   explicit DiskRoom(std::string folder) : folder_(std::move(folder)) {}
 
   void set_limit(uint64_t bytes_max) { bytes_max_ = bytes_max; }
-  // Kind full: there is as much as there may be. Nothing is written for that.
+  // Fails with ErrorKind::full if `bytes` more would exceed the limit. It writes nothing.
   Result<> check_room(uint64_t bytes);
-  // Fails likewise. All of these block.
+  // Fails at the limit as check_room() does. All of these calls block.
   Result<Piece> write(std::string_view bytes);
   static Result<> append(const Piece& piece, std::string& out);
   // Returns the size of all files, including the holes that deleted traces have left.
@@ -41,7 +41,7 @@ class DiskRoom {
   const std::string folder_;
   uint64_t bytes_max_ = 0;
   std::shared_ptr<std::atomic<uint64_t>> bytes_ = std::make_shared<std::atomic<uint64_t>>(0);
-  std::shared_ptr<File> current_;  // What comes next goes there.
+  std::shared_ptr<File> current_;  // The file for the next write.
 };
 
 }  // namespace alloy::otelcol::tail_sampling

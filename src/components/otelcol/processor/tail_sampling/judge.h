@@ -16,7 +16,7 @@ class Judge {
     std::vector<PolicyArguments> policies;
     bool is_first_match_enough = false;
   };
-  // `component` outlives it.
+  // `component` must outlive the judge.
   static Result<std::shared_ptr<const Judge>> create(const Settings& settings,
                                                      const Options& component);
 
@@ -25,7 +25,7 @@ class Judge {
 
   // Returns true if the trace is kept. Not from several threads at once.
   bool keeps(Trace& trace) const;
-  // Since it was created. From any thread.
+  // Returns the totals since the judge was created. This is thread-safe.
   PolicyTotals totals() const;
 
  private:
@@ -34,7 +34,7 @@ class Judge {
 
     Policy policy;
     MetricLabel label;
-    Counter& matches;  // Traces.
+    Counter& matches;  // Counts the matching traces.
     Counter& others;
     Counter& executions;
     Counter& microseconds;
@@ -46,7 +46,7 @@ class Judge {
 
   const Options& component_;
   bool is_first_match_enough_ = false;
-  std::vector<std::unique_ptr<Rule>> rules_;  // Those that drop come first.
+  std::vector<std::unique_ptr<Rule>> rules_;  // Drop policies come first.
   Counter& kept_;
   Counter& not_kept_;
   Counter& dropped_;

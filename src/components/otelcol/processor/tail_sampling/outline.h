@@ -9,15 +9,15 @@ namespace alloy::otelcol::tail_sampling {
 
 struct Outline {
   int64_t span_count = 0;
-  uint64_t start = UINT64_MAX;  // The earliest of all spans, in nanoseconds.
-  uint64_t end = 0;             // The latest.
+  uint64_t start = UINT64_MAX;  // The earliest start of all spans, in nanoseconds.
+  uint64_t end = 0;             // The latest end of all spans.
   uint8_t status_codes = 0;     // A bit for each code that a span has.
   bool has_root = false;
 
   // There is no bit for codes that OTLP doesn't know.
   static uint8_t bit_of_status(uint32_t code) { return code < 8 ? 1U << code & 0xff : 0; }
 
-  // Joins it with that of further spans.
+  // Merges in the outline of further spans.
   void add(const Outline& more) {
     span_count += more.span_count;
     start = std::min(start, more.start);

@@ -14,16 +14,16 @@
 
 namespace alloy::otelcol::tail_sampling {
 
-// Not safe for several threads.
+// The class isn't thread-safe.
 class Owners {
  public:
-  // Null: everything is this node's.
+  // With a null view, this node owns all traces.
   void set_view(std::shared_ptr<const ClusterView> view);
   void leave_out(const std::string& node);
   void take_back(const std::string& node);
   const std::set<std::string>& left_out() const { return left_out_; }
 
-  // The node that has the trace; null: this one.
+  // Returns the node that owns the trace, or null if this node does.
   const std::string* elsewhere(const TraceKey& key) const {
     const std::string* owner = ring_.owner(cluster::string_key(key.id()));
     return owner == nullptr || *owner == self_ ? nullptr : owner;

@@ -7,13 +7,13 @@
 namespace alloy::otelcol::tail_sampling {
 namespace {
 
-// In front of each piece.
+// The header in front of each piece.
 struct Head {
   uint32_t plain_size = 0;
-  uint32_t packed_size = 0;  // Equal to the other one: the piece is not compressed.
+  uint32_t packed_size = 0;  // Equals plain_size if the piece isn't compressed.
 };
 
-// There is hardly anything to gain in less. Spans that come one by one wait for others.
+// Smaller pieces hardly compress, so spans that come one by one are collected first.
 constexpr size_t piece_bytes_min = 1 << 10;
 constexpr size_t piece_bytes_max = 64 << 20;
 constexpr size_t piece_bytes_usual = 8 << 10;
@@ -33,7 +33,8 @@ int compress(std::string_view plain, char* packed, size_t size_max) {
   const int size =
       LZ4_compress_fast_continue(stream.get(), plain.data(), packed, static_cast<int>(plain.size()),
                                  static_cast<int>(size_max), 1);
-  if (size == 0) LZ4_initStream(stream.get(), sizeof(LZ4_stream_t));  // A failure leaves a mess.
+  // A failure corrupts the state.
+  if (size == 0) LZ4_initStream(stream.get(), sizeof(LZ4_stream_t));
   return size;
 }
 
@@ -43,7 +44,7 @@ void PackedSpans::add(std::string_view encoded) {
   for (; encoded.size() > piece_bytes_max; encoded.remove_prefix(piece_bytes_max)) {
     add(encoded.substr(0, piece_bytes_max));
   }
-  std::string waiting;  // What is in the last piece already, in front of the new spans.
+  std::string waiting;  // The last piece's spans, followed by the new ones.
   if (open_ < bytes_.size()) {
     if (bytes_.size() - open_ - sizeof(Head) + encoded.size() < piece_bytes_min) {
       bytes_ += encoded;
@@ -64,7 +65,7 @@ void PackedSpans::add(std::string_view encoded) {
       more_room = std::make_unique_for_overwrite<char[]>(encoded.size());
       packed = more_room.get();
     }
-    // Larger ones are as large as they were.
+    // A piece that doesn't shrink is stored uncompressed.
     packed_size = compress(encoded, packed, encoded.size() - 1);
   }
   const std::string_view piece =

@@ -12,12 +12,12 @@ namespace alloy::otelcol::tail_sampling {
 class PackedSpans {
  public:
   void add(std::string_view encoded);
-  // What was packed before may be followed by what was packed later.
+  // Returns the packed bytes. Those of earlier and later packings may be concatenated.
   std::string_view bytes() const { return bytes_; }
   bool empty() const { return bytes_.empty(); }
   // Gives the memory back.
   void clear();
-  // Appends everything as it was. Fails if the bytes have changed since they were packed.
+  // Appends the unpacked spans. Fails if the bytes have changed since they were packed.
   static Result<> unpack(std::string_view packed, std::string& out);
 
  private:

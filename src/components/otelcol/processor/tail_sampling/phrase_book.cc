@@ -19,7 +19,7 @@ namespace {
 using PhraseCode = uint16_t;
 constexpr size_t plain_run_max = UINT16_MAX - PhraseBook::phrases_max;
 
-// Span ids, times and numbers are shorter.
+// Span ids, times and numbers are too short to become phrases.
 constexpr size_t phrase_bytes_min = 12;
 constexpr size_t phrase_bytes_max = 4 << 10;
 
@@ -51,7 +51,7 @@ class PhraseBook::Shortener {
       const std::string_view whole(std::exchange(at, field.end), field.end);
       if (whole.size() < phrase_bytes_min) continue;
       if constexpr (depth == way_to_spans.size()) {
-        // The ids of traces repeat too, but would soon fill the book.
+        // Trace ids repeat too, but would soon fill the dictionary.
         if (field.number != otlp::SpanField::trace_id) replace(whole);
       } else if (field.number == way_to_spans[depth]) {
         replace_fields<depth + 1>(field.bytes());

@@ -16,7 +16,7 @@
 
 namespace alloy::otelcol::tail_sampling {
 
-// Not safe for several threads.
+// The class isn't thread-safe.
 class PhraseBook {
  public:
   static constexpr size_t phrases_max = 16 << 10;
@@ -28,23 +28,23 @@ class PhraseBook {
   void shorten(std::string_view encoded, std::string& out);
   // Appends what one or more short forms stand for. Fails unless that has `size` bytes.
   Result<> expand(std::string_view shortened, size_t size, std::string& out) const;
-  // A full book still uses its phrases, but learns no more. None is ever forgotten.
+  // A full dictionary still uses its phrases, but learns no more. None is ever forgotten.
   bool is_full() const { return phrases_.size() >= phrases_max || texts_.bytes() >= bytes_max; }
 
  private:
   class Shortener;
   struct SameNumber {
-    using is_avalanching = void;  // Tells flat tables that they needn't mix it any further.
+    using is_avalanching = void;  // Tells Boost's hash tables not to mix the hash again.
     size_t operator()(uint64_t hash) const { return hash; }
   };
 
   // A field becomes a phrase when it is seen for the second time, as many never come again.
   void learn(std::string_view field, uint64_t hash);
 
-  const uint64_t seed_;  // Nobody can choose fields that all fall into one place of a table.
+  const uint64_t seed_;  // A hash seed, so that senders can't provoke collisions.
   Scratch texts_;
   std::vector<std::string_view> phrases_;                              // `texts_` owns them.
-  boost::unordered_flat_map<uint64_t, uint16_t, SameNumber> numbers_;  // By hash.
+  boost::unordered_flat_map<uint64_t, uint16_t, SameNumber> numbers_;  // Phrase numbers by hash.
   std::array<uint32_t, phrases_max> seen_once_ = {};                   // Parts of recent hashes.
 };
 

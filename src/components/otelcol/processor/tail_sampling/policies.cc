@@ -89,7 +89,7 @@ Matches probabilistic(const ProbabilisticArguments& arguments) {
                                          : 0;
   const std::string salt = arguments.hash_salt.empty() ? default_salt : arguments.hash_salt;
   return [threshold, salt](Trace& trace) -> Result<bool> {
-    uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
+    uint64_t hash = 0xcbf29ce484222325;  // The hash function is FNV-1a.
     for (const std::string_view part : {std::string_view(salt), trace.id()}) {
       for (const char c : part) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
     }
@@ -132,7 +132,7 @@ Result<Matches> string_attribute(const StringAttributeArguments& arguments) {
       });
 }
 
-// Fills up again by and by.
+// A token bucket that refills at a steady rate.
 class Bucket {
  public:
   Bucket(int64_t per_second, int64_t capacity, Clock& clock)
@@ -214,7 +214,7 @@ Matches trace_state(const TraceStateArguments& arguments) {
   });
 }
 
-// A limit of 0 is none, unless both are. As in Grafana Alloy, all but integers count as 0.
+// A bound of 0 means no bound, unless both are 0. Non-integers count as 0, as in Grafana Alloy.
 Matches numeric_attribute(const NumericAttributeArguments& arguments) {
   const bool is_zero = arguments.min_value == 0 && arguments.max_value == 0;
   const int64_t min = arguments.min_value == 0 && !is_zero ? INT64_MIN : arguments.min_value;

@@ -327,7 +327,7 @@ struct PolicyArguments {
   bool operator==(const PolicyArguments&) const = default;
 };
 
-// Outlives the policies.
+// The context's members must outlive the policies.
 struct PolicyContext {
   Clock& clock;
   const Logger& logger;
@@ -336,7 +336,7 @@ struct PolicyContext {
 struct Policy {
   std::string name;
   bool is_drop = false;
-  std::function<Result<bool>(Trace&)> matches;  // Not from several threads at once.
+  std::function<Result<bool>(Trace&)> matches;  // Not thread-safe.
 
   static Result<Policy> create(const PolicyArguments& arguments, const PolicyContext& around);
 };

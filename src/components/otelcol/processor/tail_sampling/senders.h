@@ -12,7 +12,7 @@
 
 namespace alloy::otelcol::tail_sampling {
 
-inline constexpr size_t batch_bytes_max = 1 << 20;  // After which the next batch begins.
+inline constexpr size_t batch_bytes_max = 1 << 20;  // A new batch begins beyond this size.
 
 // The spans of one sender that follow each other among the encoded spans of a trace.
 struct SenderShare {
@@ -20,7 +20,7 @@ struct SenderShare {
   uint64_t bytes = 0;
   int64_t spans = 0;
 };
-// It is empty if no span has a sender, which is the usual case.
+// The list is empty if no span has a sender, which is the usual case.
 using SenderShares = std::vector<SenderShare>;
 
 // Gathers the spans of many traces, apart for each sender.

@@ -12,7 +12,7 @@ namespace {
 
 // Spans are gathered for so long before they go.
 constexpr Duration gathering_time = 50ms;
-// About what one message has.
+// The approximate size of one message.
 constexpr size_t message_bytes = 1 << 20;
 // A node that could not be reached, or had no such component, is tried again after this time.
 constexpr Duration again_after = 1s;
@@ -25,7 +25,7 @@ constexpr std::string_view moved_help = "Spans that were brought to the node tha
 
 constexpr size_t id_bytes = sizeof(TraceKey);
 
-// Those that were decided last, as many as one message has.
+// Joins the ids of the most recently decided traces, as many as fit into one message.
 std::string join(std::span<const TraceKey> keys) {
   std::string ids;
   for (const TraceKey& key : keys.last(std::min(keys.size(), message_bytes / id_bytes))) {
@@ -185,7 +185,7 @@ Task<> Sharing::send_to(std::string name) {
   nodes_[name].is_busy = false;
 }
 
-// Late spans that come before them are decided anew: so they go first, and only once.
+// Late spans that overtake their decision are decided anew, so decisions are sent first, and once.
 Task<bool> Sharing::send_decisions(std::string name) {
   Store::Decisions decisions;
   {

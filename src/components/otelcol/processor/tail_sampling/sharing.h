@@ -40,7 +40,7 @@ class Sharing {
 
     virtual std::vector<TraceKey> waiting() const = 0;
     virtual Decisions decided() const = 0;
-    // Nothing if the trace doesn't wait any more, or is larger than that.
+    // Returns nothing if the trace no longer waits, or is too large for a message.
     virtual std::optional<Part> take_out(const TraceKey& key) = 0;
     virtual void put_back(const std::vector<Part>& parts) = 0;
     // Takes the traces and decisions that other nodes bring.
@@ -51,22 +51,22 @@ class Sharing {
     ~Store() = default;
   };
 
-  // Everything outlives it.
+  // All arguments must outlive this object.
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Store& store);
 
   void set_enabled(bool is_enabled);
   // Says that spans of a trace have come that wait in the store now. From any thread.
   void note(const TraceKey& key, uint8_t hops);
-  // Until asked to stop. By then everything is brought away that others take.
+  // Runs until it is asked to stop, and hands over all that other nodes accept before it ends.
   Task<> run(StopToken stop);
 
  private:
   enum class Kind : char { greeting, spans, kept, dropped, spans_by_sender };
   struct Node {
-    std::vector<TraceKey> waiting;  // Traces of which spans are to be brought there.
+    std::vector<TraceKey> waiting;  // Traces whose spans are to be sent to this node.
     Store::Decisions decisions;
     bool is_busy = false;
-    SteadyTime again = SteadyTime::min();  // Not before.
+    SteadyTime again = SteadyTime::min();  // The earliest time of the next attempt.
   };
 
   static std::string head_of(Kind kind, uint8_t hops);
@@ -94,8 +94,8 @@ class Sharing {
   std::atomic<bool> is_enabled_ = false;
   std::atomic<bool> is_view_old_ = true;
   std::atomic<bool> is_ending_ = false;
-  SteadyTime next_asking_;  // Only run() looks at it.
-  Mutex mutex_;             // It is never held while the store is called.
+  SteadyTime next_asking_;  // Only run() uses this time.
+  Mutex mutex_;             // The lock is never held while the store is called.
   Owners owners_ GUARDED_BY(mutex_);
   std::map<std::string, Node> nodes_ GUARDED_BY(mutex_);
 };

@@ -143,7 +143,7 @@ TraceSplitter::TraceSplitter(const otlp::Batch& batch, Scratch& scratch)
     sorted_ = std::move(spans);
     return;
   }
-  // Each trace has as many places in a row as it has spans.
+  // Each trace gets a contiguous range with one slot per span.
   sorted_.resize(spans.size());
   std::vector<size_t> places;
   size_t place = 0;

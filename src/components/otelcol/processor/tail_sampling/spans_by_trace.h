@@ -24,7 +24,7 @@ struct PlacedSpan {
 // are encoded piece by piece.
 class TraceSplitter {
  public:
-  // Borrows both.
+  // Borrows the batch and the scratch memory.
   TraceSplitter(const otlp::Batch& batch, Scratch& scratch);
 
   // Fails if the copies would exceed the budget of the request.
@@ -37,7 +37,7 @@ class TraceSplitter {
  private:
   const size_t batch_bytes_;
   std::vector<std::pair<TraceKey, Outline>> traces_;
-  std::vector<PlacedSpan> sorted_;  // They are sorted by their trace.
+  std::vector<PlacedSpan> sorted_;  // The spans, sorted by trace.
   size_t next_trace_ = 0;
   size_t next_span_ = 0;
 };

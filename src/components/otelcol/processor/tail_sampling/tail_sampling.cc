@@ -82,7 +82,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
   std::optional<Described> debug_info() const override { return described(totals()); }
 
  private:
-  // Call it after the judge that counts in their metrics has been replaced.
+  // Removes the metrics of former policies. Call it after their judge has been replaced.
   void forget_policies_besides(const std::vector<PolicyArguments>& policies) REQUIRES(mutex_) {
     for (const PolicyArguments& old : arguments_.policies) {
       const auto is_same = [&](const PolicyArguments& each) {
@@ -143,7 +143,8 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
 
   Result<> hold(const otlp::Batch& batch) override { return hold(batch, 0); }
 
-  // `hops` as in Spans. After an error nothing is kept, so the same spans may come again.
+  // `hops` counts the forwarding nodes. After an error nothing is kept, so the spans may come
+  // again.
   Result<> hold(const otlp::Batch& batch, uint8_t hops) {
     EditedBatch decoded(batch, options().clock);
     TraceSplitter splitter(batch, decoded.scratch());
@@ -255,8 +256,8 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     forget(*oldest, metrics_.too_early_spans);
   }
 
-  // Where the disk refuses, traces stay in memory; where its share is used up, the
-  // oldest go.
+  // If the disk fails, traces stay in memory. If the limit on disk is reached, the oldest traces
+  // are dropped.
   void make_room(uint64_t memory_bytes_max) REQUIRES(mutex_) {
     const SteadyTime now = options().clock.steady();
     if (now < disk_again_) return;
@@ -291,8 +292,8 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     metrics_.on_disk.set(static_cast<double>(traces_.on_disk()));
   }
 
-  // Decides traces whose time has come by then, until they make a batch: the next components have
-  // less to do with a large one than with many small ones. Returns true if more may be due.
+  // Decides the traces that are due at `by` until they fill a batch, since one large batch costs
+  // the next components less than many small ones. Returns true if more may be due.
   bool decide_batch(SteadyTime by) {
     bool is_done = false;
     SpansBySender kept;
@@ -342,7 +343,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     metrics_.unreadable_spans.add(static_cast<double>(spans));
   }
 
-  // If the arguments say so at the end.
+  // Drops all waiting traces if drop_pending_traces_on_shutdown is set.
   bool drop_all() {
     const MutexLock lock(mutex_);
     if (!arguments_.drop_pending_traces_on_shutdown) return false;
@@ -392,14 +393,15 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     for (const TraceKey& key : decisions.dropped) dropped_.add(key);
   }
 
-  MemoryBudget* const memory_ = options().services.find<MemoryBudget>();  // It may be null.
+  MemoryBudget* const memory_ = options().services.find<MemoryBudget>();  // The budget may be null.
   SamplingMetrics metrics_;
   Current<Judge> judge_;
   mutable Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
-  std::string fault_ GUARDED_BY(mutex_);  // Why there is no judge.
+  std::string fault_ GUARDED_BY(mutex_);  // Why the policies couldn't be created.
   uint64_t memory_bytes_max_ GUARDED_BY(mutex_) = 0;
-  SteadyTime disk_again_ GUARDED_BY(mutex_) = SteadyTime::min();  // Nothing is written before.
+  // No disk writes before this time.
+  SteadyTime disk_again_ GUARDED_BY(mutex_) = SteadyTime::min();
   WaitingTraces traces_ GUARDED_BY(mutex_);
   DecidedTraces kept_ GUARDED_BY(mutex_);
   DecidedTraces dropped_ GUARDED_BY(mutex_);

@@ -19,10 +19,10 @@ class Trace {
   std::string_view id() const { return key_.id(); }
   const Outline& outline() const { return outline_; }
   int64_t span_count() const { return outline_.span_count; }
-  // In bytes, as its spans came.
+  // Returns the size of the trace's spans in bytes, as they were received.
   int64_t size() const { return static_cast<int64_t>(traces_.bytes_of(key_)); }
 
-  // Both fail if the disk doesn't return the spans.
+  // This and the next method fail if the spans can't be read from disk.
   const Result<std::string_view>& encoded() {
     if (encoded_) return *encoded_;
     room_.clear();
@@ -39,7 +39,7 @@ class Trace {
     }
     return &*spans_;
   }
-  // Tells whether one of them has failed.
+  // Tells whether reading the spans from disk has failed.
   bool is_lost() const { return encoded_ && !*encoded_; }
 
  private:

@@ -17,7 +17,7 @@ struct TraceKey {
   TraceKey() = default;
   explicit TraceKey(std::string_view id) {
     if (id.size() == bytes.size()) [[likely]] {
-      std::copy_n(id.begin(), bytes.size(), bytes.begin());  // A fixed size needs no call.
+      std::copy_n(id.begin(), bytes.size(), bytes.begin());  // A fixed-size copy is inlined.
       return;
     }
     std::copy_n(id.begin(), std::min(id.size(), bytes.size()), bytes.begin());
@@ -29,7 +29,7 @@ struct TraceKey {
 // Each process has its own seed, so that nobody can choose ids that all fall into one place.
 class TraceKeyHash {
  public:
-  using is_avalanching = void;  // Tells flat tables that they needn't mix it any further.
+  using is_avalanching = void;  // Tells Boost's hash tables not to mix the hash again.
 
   size_t operator()(const TraceKey& key) const {
     return XXH3_64bits_withSeed(key.bytes.data(), key.bytes.size(), seed_);

@@ -6,12 +6,12 @@
 namespace alloy::otelcol::tail_sampling {
 namespace {
 
-// Traces that come within such a time are due together: fewer moments to look through.
+// Traces that arrive within this time share a deadline, so there are fewer deadlines to scan.
 constexpr Duration moment_length = 10ms;
 // Traces are written to disk in pieces of this size.
 constexpr size_t disk_write_bytes = 1 << 20;
 
-// Lends an empty text that has the memory of its last use, unless that was much.
+// Lends an empty string that keeps its capacity from the last use, unless that was large.
 class LentText {
  public:
   explicit LentText(std::string& room) : text(room) { text.clear(); }
@@ -68,8 +68,8 @@ uint64_t WaitingTraces::add(const TraceKey& key, const Spans& spans, SteadyTime 
   return waiting.bytes;
 }
 
-// Phrases go out of use, so a full book is replaced. To bound their memory, that has to wait until
-// no trace needs the book before it.
+// Phrases go out of use, so a full dictionary is replaced. To bound memory, that waits until no
+// trace needs the dictionary before it.
 const std::shared_ptr<PhraseBook>& WaitingTraces::book_for_new_trace() {
   if (!book_ || (book_->is_full() && former_book_.expired()))
     former_book_ = std::exchange(book_, std::make_shared<PhraseBook>());
@@ -151,7 +151,7 @@ void WaitingTraces::forget(Traces::iterator trace) {
 }
 
 Result<> WaitingTraces::move_to_disk(uint64_t memory_bytes_max) {
-  // Before anything is gathered in vain.
+  // The room is checked first, so that no traces are gathered in vain.
   TRY(disk_.check_room(disk_write_bytes));
   std::vector<Waiting*> gathered;
   uint64_t gathered_bytes = 0;
@@ -161,7 +161,7 @@ Result<> WaitingTraces::move_to_disk(uint64_t memory_bytes_max) {
       if (memory_bytes_ - gathered_bytes <= memory_bytes_max) return write(gathered);
       const auto found = traces_.find(moment.keys[i]);
       if (found == traces_.end() || found->second->due != time) continue;
-      // One that has gone and come again is there twice.
+      // A trace that was removed and has come again is listed twice.
       if (found->second->in_memory.empty() || found->second->is_being_written) continue;
       found->second->is_being_written = true;
       gathered.push_back(found->second.get());

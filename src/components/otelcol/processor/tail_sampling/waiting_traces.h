@@ -25,11 +25,11 @@ namespace alloy::otelcol::tail_sampling {
 struct Spans {
   std::string encoded;
   Outline outline;
-  uint8_t hops = 0;  // From how many nodes they were brought here, one after another.
+  uint8_t hops = 0;  // How many nodes have forwarded the spans.
   SenderShares senders = {};
 };
 
-// Not safe for several threads.
+// The class isn't thread-safe.
 class WaitingTraces {
  public:
   explicit WaitingTraces(std::string folder) : disk_(std::move(folder)) {}
@@ -46,14 +46,14 @@ class WaitingTraces {
   std::vector<TraceKey> keys() const;
   // Returns the size of all its spans as they came; 0 if the trace doesn't wait.
   uint64_t bytes_of(const TraceKey& key) const;
-  // These three are only for a trace that waits. The last fails if the disk doesn't return it.
+  // These three need a waiting trace. append_spans() fails if it can't be read from disk.
   const Outline& outline_of(const TraceKey& key) const { return traces_.at(key)->outline; }
   const SenderShares& senders_of(const TraceKey& key) const { return traces_.at(key)->senders; }
   Result<> append_spans(const TraceKey& key, std::string& out) const;
 
-  // If there are several times, the earliest counts. Returns what bytes_of() returns from now on.
+  // Adds spans to a trace, whose earliest `due` time counts. Returns its new size, as bytes_of().
   uint64_t add(const TraceKey& key, const Spans& spans, SteadyTime due);
-  // The trace that is due before all others, if it is by then.
+  // Returns the trace that is due first, if it is due at `by`.
   std::optional<TraceKey> first_due(SteadyTime by = SteadyTime::max());
 
   struct Taken {
@@ -66,14 +66,14 @@ class WaitingTraces {
   // Returns how many spans the trace had. Nothing is read for that.
   int64_t drop(const TraceKey& key);
 
-  // Writes spans to disk until so many bytes are left in memory, or there is nothing to write. Kind
-  // full: there is no room for more.
+  // Writes spans to disk until at most `memory_bytes_max` are left in memory, or there is nothing
+  // to write. Fails with ErrorKind::full if there is no room for more.
   Result<> move_to_disk(uint64_t memory_bytes_max);
 
  private:
   struct Waiting {
-    std::shared_ptr<PhraseBook> book;  // All its spans are shortened with this one.
-    PackedSpans in_memory;             // What came after those on disk.
+    std::shared_ptr<PhraseBook> book;  // The dictionary that shortens the trace's spans.
+    PackedSpans in_memory;             // The spans that came after those on disk.
     std::vector<DiskRoom::Piece> on_disk;
     SenderShares senders;
     uint64_t bytes = 0;
@@ -85,11 +85,11 @@ class WaitingTraces {
   };
   // A flat table knows that a trace is new without looking at any other.
   using Traces = boost::unordered_flat_map<TraceKey, std::unique_ptr<Waiting>, TraceKeyHash>;
-  // Traces that are due at a time. What has gone, or is due at another time now, is passed over.
+  // The traces with one deadline. Keys of removed or rescheduled traces are skipped.
   struct Moment {
     std::vector<TraceKey> keys;
-    size_t next = 0;          // Those before it are done with.
-    bool is_on_disk = false;  // All there is.
+    size_t next = 0;          // The keys before this index are done.
+    bool is_on_disk = false;  // All of these traces are on disk.
   };
 
   const std::shared_ptr<PhraseBook>& book_for_new_trace();
@@ -101,11 +101,11 @@ class WaitingTraces {
   std::map<SteadyTime, Moment> moments_;
   std::shared_ptr<PhraseBook> book_;
   std::weak_ptr<PhraseBook> former_book_;
-  mutable std::string room_;  // For the short form of an ordinary trace.
+  mutable std::string room_;  // A reused buffer for a trace's shortened form.
   DiskRoom disk_;
   int64_t spans_ = 0;
   uint64_t memory_bytes_ = 0;
-  size_t on_disk_ = 0;  // Traces that have spans there.
+  size_t on_disk_ = 0;  // The number of traces with spans on disk.
 };
 
 }  // namespace alloy::otelcol::tail_sampling

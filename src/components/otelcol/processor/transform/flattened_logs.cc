@@ -61,7 +61,7 @@ class JoinedLogs {
     std::string all;
     all.reserve(bytes_);
     for (Resource& each : order_) {
-      Resource resource = std::move(each);  // Its memory is freed at the end of this round.
+      Resource resource = std::move(each);  // Freed at the end of this iteration.
       for (Group& scope : resource.scopes)
         std::move(scope).append_to(resource.group.fields, members_field);
       std::move(resource.group).append_to(all, head_field);
@@ -74,7 +74,7 @@ class JoinedLogs {
   static constexpr uint32_t head_field = 1;
   static constexpr uint32_t members_field = 2;
   static constexpr uint32_t schema_field = 3;
-  static constexpr size_t framing_bytes_max = 6;  // A tag and a length.
+  static constexpr size_t framing_bytes_max = 6;  // The most bytes for a tag and a length.
 
   struct Group {
     std::string fields;
@@ -111,8 +111,8 @@ class JoinedLogs {
   size_t bytes_ = 0;
   std::string encoded_;
   std::vector<Resource> order_;
-  std::map<otlp::Digest, size_t> resources_;  // The index in `order_`.
-  std::map<otlp::Digest, size_t> scopes_;     // The index in their resource.
+  std::map<otlp::Digest, size_t> resources_;  // Each resource's index in `order_`.
+  std::map<otlp::Digest, size_t> scopes_;     // Each scope's index in its resource.
 };
 
 }  // namespace

@@ -83,7 +83,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const TransformProgram> program;  // Made by validate().
+  std::shared_ptr<const TransformProgram> program;  // validate() compiles the program.
 
   static constexpr auto schema() {
     using T = Arguments;

@@ -223,7 +223,7 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
 
   Progress progress_;
   RecentEvents::BySelection recent_;
-  bool has_passed_on_ = false;  // Since progress_ was saved.
+  bool has_passed_on_ = false;  // Events were passed on since progress_ was saved.
   std::string account_;
 };
 

@@ -16,7 +16,7 @@ struct Selection {
   std::vector<std::string> names;
   std::string prefix;
 
-  // "/aws/eks/a|kube-": no other selection has the same.
+  // Returns a key that is unique to the selection, such as "/aws/eks/a|kube-".
   std::string key() const;
 };
 std::vector<Selection> selections_of(const std::string& group, const StreamArguments& streams);
@@ -25,7 +25,7 @@ struct LogEvent {
   std::string id;
   std::string stream;
   std::string message;
-  int64_t milliseconds = 0;  // Unix
+  int64_t milliseconds = 0;  // The event's Unix time.
 };
 
 class LogService {
@@ -38,7 +38,7 @@ class LogService {
     std::string next;  // The token of the next page, or empty.
   };
   struct Window {
-    int64_t start = 0;  // Milliseconds, both.
+    int64_t start = 0;  // Start and end are in milliseconds.
     int64_t end = 0;
   };
   // Borrows the selection until it returns.
@@ -57,7 +57,7 @@ class LogService {
   Task<Result<std::string>> call(std::string action, std::string body, StopToken stop);
 
   const std::unique_ptr<aws::SignedClient> client_;
-  const std::unique_ptr<aws::SignedClient> tokens_;  // The service that knows accounts.
+  const std::unique_ptr<aws::SignedClient> tokens_;  // The client that asks for the account.
   const int64_t events_max_;
 };
 

@@ -17,11 +17,11 @@ class Progress {
   // Replaces the file. Blocks.
   Result<> save() const;
 
-  // Unix milliseconds of the next event that is wanted; nothing: none was read.
+  // Returns the Unix milliseconds of the next wanted event, or nothing if none was read.
   std::optional<int64_t> of(const std::string& key) const;
   void set(const std::string& key, int64_t milliseconds) { next_[key] = milliseconds; }
-  // Limits the positions of other selections than these. The newest stay, since a group that
-  // returns without one is read again.
+  // Limits how many positions are kept outside `selected`. The newest stay, since a group that
+  // returns without a position is read again.
   void limit_others(const std::set<std::string>& selected);
 
  private:

@@ -17,8 +17,8 @@ namespace alloy::otelcol::receiver_awscloudwatch {
 class RecentEvents {
  public:
   using BySelection = std::map<std::string, RecentEvents>;
-  // A run leaves them in a file for the next one, which removes it, since it is outdated after a
-  // crash. Both calls block.
+  // A run leaves its recent events in a file. The next run removes the file, since it would be
+  // outdated after a crash. Both calls block.
   static Result<> leave(const std::string& folder, const BySelection& all);
   static BySelection take(const std::string& folder);
 
@@ -39,7 +39,7 @@ class RecentEvents {
   static size_t hash(const LogEvent& event) { return queue::checksum(event.id); }
 
   std::optional<int64_t> since_;
-  std::unordered_map<size_t, int64_t> times_;  // By the hash of the event's identifier.
+  std::unordered_map<size_t, int64_t> times_;  // Event times by the hash of the event's id.
 };
 
 }  // namespace alloy::otelcol::receiver_awscloudwatch

@@ -24,18 +24,18 @@ struct Usage {
   uint64_t memory = 0;
   uint64_t memory_max = 0;
   uint64_t memory_limit = 0;
-  uint64_t memory_reserved = 0;  // MiB
-  uint64_t memory_utilized = 0;  // MiB
-  uint64_t processor_total = 0;  // Nanoseconds
+  uint64_t memory_reserved = 0;  // The reserved memory in MiB.
+  uint64_t memory_utilized = 0;  // The used memory in MiB.
+  uint64_t processor_total = 0;  // CPU time in nanoseconds.
   uint64_t processor_kernel = 0;
   uint64_t processor_user = 0;
   uint64_t processor_system = 0;
   uint64_t cores = 0;
   uint64_t cores_online = 0;
   double processor_reserved = 0;
-  double processor_utilized = 0;  // Percent
+  double processor_utilized = 0;  // CPU use in percent.
   double processors_used = 0;
-  double received_rate = 0;  // Bytes per second
+  double received_rate = 0;  // Network rates are in bytes per second.
   double sent_rate = 0;
   std::array<uint64_t, 8> network = {};  // In the order of network_names.
   uint64_t read_bytes = 0;
@@ -75,7 +75,7 @@ uint64_t count_of(const JsonNode& node) {
   return number > 0 ? static_cast<uint64_t>(number) : 0;
 }
 
-// Nothing for what is no time.
+// Returns nothing if the text isn't a valid time.
 std::optional<double> seconds_of(std::string_view text) {
   static const TimeLayout layout("2006-01-02T15:04:05.999999999Z07:00");
   const auto time = layout.parse(text);
@@ -127,7 +127,7 @@ Usage usage_of(const JsonNode& stats, const JsonNode& limits) {
   }
   for (const JsonNode each : stats["blkio_stats"]["io_service_bytes_recursive"].elements()) {
     const std::string_view operation = each["op"].text();
-    // Newer kernels write them small.
+    // Newer kernels write the operations in lower case.
     if (operation == "Read" || operation == "read") usage.read_bytes += count_of(each["value"]);
     if (operation == "Write" || operation == "write")
       usage.written_bytes += count_of(each["value"]);
@@ -157,7 +157,7 @@ class MetricList {
 
  private:
   otlp::Metric& add(std::string_view name, const char* unit) {
-    // Each has a scope of its own, as in Grafana Alloy.
+    // Each metric has a scope of its own, as in Grafana Alloy.
     otlp::Metric& metric = metrics_.add(metrics_.add_scope(resource_));
     metric.name = metrics_.scratch().keep(fmt::format("{}{}", prefix_, name));
     metric.unit = unit;
@@ -251,7 +251,7 @@ void ResourceWriter::add_task(const JsonNode& task) {
   const std::string_view type = task["LaunchType"].text();
   if (type == "EC2") add("aws.ecs.launchtype", "ec2");
   if (type == "FARGATE") add("aws.ecs.launchtype", "fargate");
-  // arn:aws:ecs:region:account:task/cluster/id
+  // A task's ARN has the form arn:aws:ecs:region:account:task/cluster/id.
   const std::string_view name = task["TaskARN"].text();
   const std::vector<std::string_view> parts = split(name.substr(0, name.find('/')), ':');
   const bool is_known = name.starts_with("arn:aws") && parts.size() > 4;
@@ -264,7 +264,7 @@ void ResourceWriter::add_container(const JsonNode& container) {
   for (const Source& source : container_sources) {
     add(source.attribute, container[source.member].text());
   }
-  // registry:5000/name:tag@sha256:…
+  // An image has the form registry:5000/name:tag@sha256:….
   std::string_view image = container["Image"].text();
   image = image.substr(0, image.find('@'));
   const size_t slash = image.rfind('/');

@@ -104,7 +104,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
                   {{"start_time", arguments->start_time}, {"end_time", arguments->end_time}});
   }
 
-  // Goes on where it was after a failure.
+  // Reads all objects under the prefix, and resumes where it was after a failure.
   Task<> read_all(std::shared_ptr<Bucket> bucket, std::string prefix, otlp::Signal signal,
                   StopToken stop) {
     std::string token;
@@ -153,7 +153,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
   // queue keeps the message about it, and hands it to others after a while.
   enum class Refused : uint8_t { skipped, kept };
 
-  // False if it is worth trying again.
+  // Returns false if the object should be tried again.
   Task<bool> read(std::shared_ptr<Bucket> bucket, std::string name, otlp::Signal signal,
                   Refused refused, StopToken stop) {
     auto data = co_await bucket->get(name, stop);

@@ -20,7 +20,8 @@ class Bucket {
     std::string next;  // The token of the next page, or empty.
   };
   Task<Result<Page>> list(std::string prefix, std::string token, StopToken stop);
-  // Kinds: not_found; invalid if S3 refuses the object, or everything; full if it is too large.
+  // Fails with not_found, with invalid if S3 refuses the object or all access, or full if too
+  // large.
   Task<Result<std::string>> get(std::string name, StopToken stop);
 
  private:

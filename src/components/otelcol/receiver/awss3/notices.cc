@@ -20,7 +20,7 @@ std::vector<NewObject> objects_of(const JsonNode& root) {
     if (record["eventSource"].text() != "aws:s3") continue;
     if (!record["eventName"].text().starts_with("ObjectCreated:")) continue;
     const JsonNode s3 = record["s3"];
-    // Names are written as in a query.
+    // Object names are URL-encoded, as in a query string.
     const std::string_view name = s3["object"]["key"].text();
     objects.push_back({std::string(s3["bucket"]["name"].text()),
                        net::unescape_query(name).value_or(std::string(name))});

@@ -31,9 +31,9 @@ class NoticeQueue {
   };
   // Returns at most as many as the arguments say, and as `max`.
   Task<Result<std::vector<Notice>>> receive(int64_t max, StopToken stop);
-  // The queue offers these to nobody else for this long.
+  // Hides the messages from other consumers for this time.
   Task<Result<>> hide(std::vector<std::string> receipts, std::chrono::seconds time, StopToken stop);
-  // The queue forgets it.
+  // Deletes the message from the queue.
   Task<Result<>> remove(std::string receipt, StopToken stop);
 
  private:

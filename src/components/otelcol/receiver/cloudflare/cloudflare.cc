@@ -90,7 +90,7 @@ Result<TimeFormat> time_format(const std::string& text) {
 Result<> Arguments::validate() const {
   if (server.endpoint.empty()) return fail("an endpoint must be specified", ErrorKind::invalid);
   TRY(time_format(timestamp_format));
-  // An empty guard refuses everybody, which needs no certificate.
+  // An explicitly empty client_ca_file refuses every client, so no certificate is needed.
   if (const auto& tls = server.tls; tls && tls->client_ca_file != "") {
     if (tls->settings.key_file.empty() && tls->settings.key_pem.value.empty())
       return fail("tls was configured, but no key file was specified", ErrorKind::invalid);
@@ -145,7 +145,7 @@ class LogWriter {
         now_(static_cast<uint64_t>(now.time_since_epoch().count())),
         budget_(request_bytes) {}
 
-  // A JSON object.
+  // Adds a log line, which must be a JSON object.
   Result<> add(std::string_view line) {
     TRY(const auto document, JsonDocument::parse(line));
     const AnyValue value = to_any_value(document.root(), builder_.scratch());
@@ -175,7 +175,7 @@ class LogWriter {
     }
     return {};
   }
-  // Fails if the names of nested fields, which each field in them has, come to too much.
+  // Fails if the parents' names, which each nested field repeats, exceed the budget.
   Result<otlp::Part> build() const {
     TRY(budget_.check());
     return builder_.build();
@@ -241,7 +241,7 @@ class LogpushService final : public HttpService {
       co_return net::ServerResponse{.status = 401};
     const auto admitted = co_await gate().admit(request);
     if (!admitted) co_return admitted.error();
-    // Cloudflare's question whether anybody is there, before it sends logs.
+    // Cloudflare sends "test" to check the endpoint before it sends logs.
     if (admitted->body == "test") co_return net::ServerResponse{.status = 200};
     LogWriter writer(arguments_, format_, clock_.wall(), admitted->body.size());
     for (const std::string_view line : split(admitted->body, '\n')) {

@@ -53,7 +53,7 @@ uint32_t severity_of(std::string_view status) {
 constexpr std::array<std::string_view, 4> time_names = {"timestamp", "@timestamp", "date",
                                                         "_timestamp"};
 
-// Milliseconds, as a number or text, or a date.
+// Parses a time given as a date, or as milliseconds in a number or text.
 std::optional<uint64_t> time_of(const AnyValue& value) {
   std::optional<int64_t> milliseconds;
   if (value.is(AnyKind::integer)) milliseconds = value.as_integer();
@@ -71,7 +71,7 @@ std::optional<uint64_t> time_of(const AnyValue& value) {
   return static_cast<uint64_t>(*milliseconds) * 1'000'000;
 }
 
-// Decimal digits of up to 128 bits.
+// Parses a decimal id of up to 128 bits.
 std::optional<TraceId> parse_decimal_id(std::string_view digits) {
   if (digits.empty() || digits.size() > 39) return std::nullopt;
   unsigned __int128 value = 0;
@@ -139,7 +139,7 @@ class LogWriter {
 
   Scratch& scratch() { return builder_.scratch(); }
 
-  // Agents pass on what a program writes as text; where that is JSON it knows better.
+  // Agents pass a program's output on as text. If that is JSON, its fields override the agent's.
   void expand_message(Log& log) {
     const auto document = JsonDocument::parse(log.message);
     if (!document) return;
@@ -164,7 +164,7 @@ class LogWriter {
     take({"service"}, log.service);
     take({"ddsource"}, log.source);
     members.remove("ddtags");
-    // Its own time goes before the agent's.
+    // The message's own time takes precedence over the agent's.
     const bool has_time = std::ranges::any_of(
         time_names, [&](std::string_view name) { return members.find(name) != nullptr; });
     if (has_time) {
@@ -174,7 +174,7 @@ class LogWriter {
       put(scratch(), log.others, member.key, member.value);
   }
 
-  // Texts and numbers; nothing for what is neither.
+  // Returns a string or integer attribute as text, and "" for other types.
   std::string_view text_of(const Attributes& attributes, std::string_view name) {
     const AnyValue* value = attributes.find(name);
     if (value == nullptr) return {};

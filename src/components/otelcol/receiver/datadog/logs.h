@@ -8,7 +8,7 @@
 
 namespace alloy::otelcol::receiver_datadog {
 
-// One log or a list. With `expand` what a message says in JSON becomes attributes.
+// Parses one log or a list of logs. With `expand`, JSON in a message becomes attributes.
 Result<otlp::Part> read_logs(std::string_view json, WallTime now, bool expand);
 
 }  // namespace alloy::otelcol::receiver_datadog

@@ -35,7 +35,7 @@ class Column {
     while (!numbers.at_end()) values_.push_back(numbers.fixed(width));
   }
   size_t left() const { return values_.size() - next_; }
-  // 0 behind the end; left() tells.
+  // Returns 0 past the end, which left() reveals.
   uint64_t take() { return next_ < values_.size() ? values_[next_++] : 0; }
   int64_t take_signed() { return ProtobufReader::decode_zigzag(take()); }
   // Returns the sum of the differences up to this one.
@@ -251,7 +251,7 @@ class ColumnReader {
   Texts names_;
   Texts sources_;
   std::vector<Texts> tag_sets_;
-  std::vector<Texts> resource_sets_;  // Types and names in turn.
+  std::vector<Texts> resource_sets_;  // Types and names alternate.
 };
 
 }  // namespace

@@ -84,7 +84,7 @@ class SeriesV2Reader {
   bool is_broken_ = false;
 };
 
-// Numbers one behind the other, or one alone: both are allowed.
+// Reads a repeated field of numbers, which may be packed or a single value.
 template <class T, class Convert>
 void read_numbers(const ProtobufReader& field, Scratch& scratch, otlp::List<T>& list,
                   const Convert& convert) {
@@ -189,7 +189,7 @@ Result<> read_series_v2(std::string_view protobuf, MetricWriter& writer) {
 
 Result<> read_check_runs(std::string_view json, MetricWriter& writer) {
   TRY(const auto document, JsonDocument::parse(json));
-  // One alone needs no list.
+  // A single check may come without a list around it.
   const std::vector<JsonNode> checks =
       document.root().is_object() ? std::vector{document.root()} : document.root().elements();
   for (const JsonNode& node : checks) {

@@ -97,7 +97,7 @@ uint64_t SeriesTimes::exchange(std::string_view series, uint64_t time_ns) {
   if (last_.size() >= series_max) last_.clear();
   Last& last = last_[std::hash<std::string_view>()(series)];
   last.seen = now;
-  // A late point has no start, and isn't one for others.
+  // A late point gets no start time, and doesn't become the start of others.
   if (time_ns < last.time_ns) return 0;
   if (time_ns > last.time_ns) last.start_ns = std::exchange(last.time_ns, time_ns);
   return last.start_ns;
@@ -142,7 +142,7 @@ otlp::NumberDataPoint& MetricWriter::add_point(const Series& series, int64_t sec
 
 void MetricWriter::add(const Series& series, int64_t seconds, double value) {
   if (!budget_.add_items(1) || !repeat(series.key.size())) return;
-  // A rate is what there was each second.
+  // A rate is per second, so the interval turns it into a count.
   if (series.type == SeriesType::rate && series.interval > 0)
     value *= static_cast<double>(series.interval);
   add_point(series, seconds).value = otlp::NumberValue::of(value);

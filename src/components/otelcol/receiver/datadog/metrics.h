@@ -17,11 +17,11 @@ namespace alloy::otelcol::receiver_datadog {
 // Knows when each series had its last point, because the next one starts there. For any thread.
 class SeriesTimes {
  public:
-  // Series without a point for `timeout` are forgotten, looked for every `interval`; 0: never.
+  // Every `interval`, series without a point for `timeout` are forgotten; 0 means never.
   SeriesTimes(Clock& clock, Duration timeout, Duration interval)
       : clock_(clock), timeout_(timeout), interval_(interval) {}
 
-  // The time of the point before; 0 if there was none.
+  // Returns the time of the previous point, or 0 if there was none.
   uint64_t exchange(std::string_view series, uint64_t time_ns);
 
  private:
@@ -30,7 +30,7 @@ class SeriesTimes {
     uint64_t start_ns = 0;  // A request that was refused brings the same point again.
     SteadyTime seen;
   };
-  // Beyond so many all are forgotten, which costs the next points no more than their starts.
+  // Beyond this many series all are forgotten, which only costs the next points their start times.
   static constexpr size_t series_max = 1'000'000;
 
   Clock& clock_;
@@ -61,7 +61,7 @@ class MetricWriter {
     otlp::Metric* metric = nullptr;
     SeriesType type = SeriesType::gauge;
     otlp::Attributes attributes;
-    int64_t interval = 0;  // In seconds, of a rate.
+    int64_t interval = 0;  // A rate's interval in seconds.
     std::string key;
   };
 
@@ -74,11 +74,11 @@ class MetricWriter {
                 int64_t interval = 0);
   void add(const Series& series, int64_t seconds, double value);
   void add_status(const Series& series, int64_t seconds, int64_t value);
-  // Nothing if it has buckets that there can't be.
+  // Fails without adding a point if the sketch has an impossible bucket.
   Result<> add(const Series& series, const Sketch& sketch);
-  // Counts a text of a series that the request may have for many; false if it is too much.
+  // Charges a text that many series may repeat. Returns false if the budget is exceeded.
   bool repeat(size_t bytes) { return budget_.add_repeated(bytes); }
-  // Fails if the series' own texts, which each of their points has, come to too much.
+  // Fails if the series' texts, which each of their points repeats, exceed the budget.
   Result<otlp::Part> build() const {
     TRY(budget_.check());
     return builder_.build();
@@ -95,14 +95,14 @@ class MetricWriter {
   otlp::RequestBudget budget_;
 };
 
-// The API's: /api/v1/series, /api/v2/series, /api/v1/check_run.
+// These parse the requests to /api/v1/series, /api/v2/series and /api/v1/check_run.
 Result<> read_series_v1(std::string_view json, MetricWriter& writer);
 Result<> read_series_v2_json(std::string_view json, MetricWriter& writer);
 Result<> read_series_v2(std::string_view protobuf, MetricWriter& writer);
 Result<> read_check_runs(std::string_view json, MetricWriter& writer);
 // Newer agents send columns: /api/intake/metrics/v3/series.
 Result<> read_series_v3(std::string_view protobuf, MetricWriter& writer);
-// Distributions.
+// Parses distributions, which agents send as sketches.
 Result<> read_sketches(std::string_view protobuf, MetricWriter& writer);
 
 }  // namespace alloy::otelcol::receiver_datadog

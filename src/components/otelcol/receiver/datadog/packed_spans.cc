@@ -172,7 +172,7 @@ class PackedReader {
     return event;
   }
 
-  // {"type": 2, "int_value": 5}: the member that counts is the only one besides the type.
+  // Reads a value such as {"type": 2, "int_value": 5} from its only member besides the type.
   AnyValue typed_value() {
     AnyValue value;
     each_packed_member(reader_, [&](std::string_view name) {

@@ -45,7 +45,7 @@ struct DatadogSpan {
   std::string_view name;
   std::string_view resource;
   std::string_view type;
-  uint64_t trace = 0;  // The lower half of its id.
+  uint64_t trace = 0;  // The lower half of the trace id.
   uint64_t id = 0;
   uint64_t parent = 0;
   uint64_t start_ns = 0;
@@ -88,8 +88,8 @@ struct TracerPayload {
   otlp::List<Chunk> chunks;
 };
 
-// The upper halves of traces' ids: only the first span of a trace carries its own, and others may
-// come in other requests. Of any thread.
+// Remembers the upper halves of trace ids, since only a trace's first span carries it, and the
+// others may come in other requests. The class is thread-safe.
 class UpperHalves {
  public:
   explicit UpperHalves(size_t size_max) : size_max_(size_max) {}
@@ -114,7 +114,7 @@ class SpanWriter {
   // Headers of the request take precedence over its body. Empty ones are ignored.
   void add(const TracerPayload& payload, std::string_view header_version,
            std::string_view header_language);
-  // Fails if what a tracer says of itself, which each of its services has, comes to too much.
+  // Fails if a tracer's attributes, which each of its services repeats, exceed the budget.
   Result<otlp::Part> build() const {
     TRY(budget_.check());
     return builder_.build();
@@ -138,7 +138,7 @@ class SpanWriter {
   otlp::RequestBudget budget_;
 };
 
-// Each form in which tracers and agents send spans. Texts stay in the body.
+// Parsers for the span formats, with their API versions. The results borrow the body's texts.
 Result<TracerPayload> read_packed_traces(std::string_view body, Scratch& scratch);  // v0.3, v0.4
 Result<TracerPayload> read_dictionary_traces(std::string_view body, Scratch& scratch);  // v0.5
 Result<TracerPayload> read_packed_payload(std::string_view body, Scratch& scratch);     // v0.7

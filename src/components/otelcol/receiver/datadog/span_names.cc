@@ -13,7 +13,7 @@ std::string_view join_texts(Scratch& scratch, std::string_view first, std::strin
   return scratch.keep(std::string_view(fmt::format("{}{}{}", first, separator, second)));
 }
 
-// "/package.Service/Method"
+// Splits "/package.Service/Method" into the service and the method.
 std::pair<std::string_view, std::string_view> split_method(std::string_view path) {
   if (path.starts_with('/')) path.remove_prefix(1);
   const size_t slash = path.find('/');
@@ -41,7 +41,7 @@ void describe_call(const DatadogSpan& from, Scratch& scratch, otlp::Span& span) 
       AnyValue::text(scratch.keep(std::string_view(status))));
   std::string_view service = from.tag("rpc.service");
   std::string_view method = from.tag("rpc.method");
-  // Each tracer has it in another place.
+  // Each tracer reports the method in another place.
   if (method.empty()) {
     std::string_view path = from.tag("rpc.grpc.full_method");
     if (path.empty()) path = from.tag("grpc.method.name");

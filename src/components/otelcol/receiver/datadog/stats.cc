@@ -153,7 +153,7 @@ class StatsReader {
     whole.number(5, 1);  // The client computed them.
     return whole.bytes();
   }
-  // Calls `on_stats` with each tracer's.
+  // Calls `on_stats` with the statistics of each tracer.
   template <class OnStats>
   void agent_stats(const OnStats& on_stats) {
     for (uint32_t left = reader_.map(); left > 0 && !reader_.is_broken(); --left) {
@@ -177,7 +177,7 @@ class StatsReader {
     std::string text;
     ProtobufWriter encoded;
   };
-  using Fields = std::map<uint32_t, Field>;  // The key is the number: protobuf goes by it.
+  using Fields = std::map<uint32_t, Field>;  // Keyed by protobuf's field number.
 
   static std::string_view text_of(const Fields& fields, uint32_t field) {
     const auto found = fields.find(field);

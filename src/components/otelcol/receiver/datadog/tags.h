@@ -10,9 +10,9 @@
 
 namespace alloy::otelcol::receiver_datadog {
 
-// OpenTelemetry's name; empty if it has none.
+// Returns OpenTelemetry's name for a Datadog name, or "" if there is none.
 std::string_view known_name(std::string_view name);
-// The same, or else the name itself.
+// Returns OpenTelemetry's name, or else the name itself.
 std::string_view translate_name(std::string_view name, Scratch& scratch);
 
 // Divides tags: "env:prod" describes the resource, and "team:a" the item itself.
@@ -24,7 +24,7 @@ struct TagAttributes {
   void set_host(std::string_view host, Scratch& scratch);
 };
 
-// For looking up what has the same attributes.
+// Appends the attributes to a key, by which items with equal attributes are looked up.
 void append_key(const otlp::Attributes& attributes, std::string& key);
 
 }  // namespace alloy::otelcol::receiver_datadog

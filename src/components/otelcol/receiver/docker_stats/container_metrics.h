@@ -9,7 +9,7 @@
 
 namespace alloy::otelcol::receiver_docker_stats {
 
-// Each maps a name in the container to the name of a resource attribute.
+// Maps a container's labels and environment variables to names of resource attributes.
 struct CopiedNames {
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> variables;

@@ -126,7 +126,7 @@ class DockerScraper {
     if (part) {
       scraped->metrics.encoded += part->encoded;
       scraped->metrics.items += part->items;
-    } else if (part.error().kind() != ErrorKind::not_found) {  // It may have been removed since.
+    } else if (part.error().kind() != ErrorKind::not_found) {  // Containers may vanish meanwhile.
       scraped->note("container " + id.substr(0, 12), std::unexpected(part.error()));
     }
   }

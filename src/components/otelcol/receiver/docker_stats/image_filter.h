@@ -23,7 +23,7 @@ class ImageFilter {
     bool is_negated = false;
   };
 
-  std::map<std::string, bool, std::less<>> is_excluded_;  // It has the plain names.
+  std::map<std::string, bool, std::less<>> is_excluded_;  // The entries that aren't patterns.
   bool excludes_other_names_ = false;
   std::vector<Pattern> patterns_;
 };

@@ -83,7 +83,7 @@ class RecordWriter {
   Builder::ScopeItems* scope_ = nullptr;
 };
 
-// The spans as they came, of resources that say which app they are from.
+// Returns the spans unchanged, and adds the app's description to their resources.
 otlp::Part read_spans(const wire::FaroPayload& payload) {
   Scratch scratch;
   const otlp::Lazy<otlp::Telemetry<otlp::Span>> telemetry(payload.traces, scratch);

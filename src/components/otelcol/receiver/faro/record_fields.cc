@@ -83,7 +83,7 @@ FaroFields describe_item(const wire::FaroException& exception) {
   return fields;
 }
 
-// Its values come twice, under their own names for people and as numbers for queries.
+// A measurement's values are written twice: under their names, and as numbers for queries.
 FaroFields describe_item(const wire::FaroMeasurement& measurement) {
   FaroFields fields = begin(measurement, "measurement", "info");
   fields.set("type", measurement.type);
@@ -121,7 +121,7 @@ FaroFields describe_page(const wire::FaroMeta& meta) {
 }
 
 uint64_t group_of(const wire::FaroException& exception) {
-  // These have the same hash in Grafana Alloy, which the patterns and their order decide.
+  // The patterns and their order decide the hash, so both are the same as in Grafana Alloy.
   static const auto patterns = [] {
     const auto pattern = [](std::string_view source, std::string_view replacement) {
       return std::pair(SearchExpression::create(source).value(), replacement);

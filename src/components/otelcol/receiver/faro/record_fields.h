@@ -11,7 +11,7 @@ wire::FaroFields describe_item(const wire::FaroMeasurement& measurement);
 wire::FaroFields describe_item(const wire::FaroEvent& event);
 wire::FaroFields describe_page(const wire::FaroMeta& meta);
 
-// The same for exceptions that differ only in addresses, ids, places and times.
+// Returns the same hash for exceptions that differ only in addresses, ids, places and times.
 uint64_t group_of(const wire::FaroException& exception);
 
 }  // namespace alloy::otelcol::receiver_faro

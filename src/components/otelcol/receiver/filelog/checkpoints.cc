@@ -14,7 +14,7 @@ namespace {
 // The header of a page, each of its elements and the header of a bucket have this size.
 constexpr size_t bolt_unit = 16;
 
-// Both give nothing, or 0, beyond the end of the bytes.
+// Beyond the end of the bytes, these two functions return an empty text or 0.
 std::string_view bytes_from(std::string_view bytes, uint64_t at) {
   return bytes.substr(std::min<uint64_t>(at, bytes.size()));
 }
@@ -27,7 +27,7 @@ uint64_t number_at(std::string_view bytes, size_t at) {
 }
 
 struct BoltPages {
-  std::string_view database;  // The caller owns it.
+  std::string_view database;  // The caller owns the bytes.
   uint64_t page_size = 0;
 
   std::string_view page(uint64_t id) const { return bytes_from(database, id * page_size); }

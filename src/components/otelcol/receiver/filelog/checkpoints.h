@@ -14,7 +14,7 @@
 namespace alloy::otelcol::receiver_filelog {
 
 struct Checkpoint {
-  std::string beginning;  // It identifies the file.
+  std::string beginning;  // The file's first bytes, which identify it.
   int64_t offset = 0;
 };
 

@@ -76,7 +76,7 @@ void FileInspector::read_header(std::string_view text, FileFacts& facts) const {
     entries.push_back({.body = otlp::AnyValue::text(facts.of_header.scratch.keep(line))});
   }
   header_operators_->process(entries, facts.of_header);
-  // The facts may outlive the operators, and names of attributes lie in these.
+  // The entries are copied, since the facts may outlive the operators that own attribute names.
   for (operators::Entry& each : facts.of_header.entries) {
     each = operators::keep_entry(each, facts.of_header.scratch);
   }

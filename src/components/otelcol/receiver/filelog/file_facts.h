@@ -32,7 +32,7 @@ class FileInspector {
                                                        const operators::OperatorContext& around);
   // Tells whether a line belongs to the header.
   bool is_header(std::string_view line) const { return header_ && header_->matches(trim(line)); }
-  // Blocks.
+  // Collects the attributes of a file. The call blocks.
   std::shared_ptr<const FileFacts> inspect(const std::string& path, std::string_view header) const;
 
  private:

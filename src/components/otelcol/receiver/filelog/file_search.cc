@@ -243,7 +243,7 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
 // A file as sorting sees it.
 struct FileSearch::Candidate {
   std::string path;
-  // One for each sorting: a number, or a text.
+  // One key per sort rule: a number or a text.
   std::vector<std::pair<double, std::string>> keys;
 };
 
@@ -300,7 +300,7 @@ void FileSearch::remove_doubles(std::vector<std::string>& paths,
                                 const std::function<bool(const std::string&)>& is_known,
                                 int64_t new_since_ns) const {
   if (fingerprint_bytes_ == 0 || std::ranges::all_of(paths, is_known)) return;
-  // Whoever asks for less than the Collector's default wants these bytes alone to decide.
+  // If the fingerprint is shorter than the Collector's default, it alone identifies a copy.
   constexpr size_t usual_fingerprint_bytes = 1000;
   const bool beginning_decides = fingerprint_bytes_ < usual_fingerprint_bytes;
   std::map<std::string, std::vector<AlikeFile>> by_beginning;

@@ -62,7 +62,7 @@ class FileSearch {
   std::optional<SearchExpression> expression_;  // Extracts the sort keys from paths.
   std::optional<SearchExpression> group_;
   std::vector<Sorting> sorting_;
-  size_t first_count_ = 0;  // 0: all.
+  size_t first_count_ = 0;  // 0 means all files.
 };
 
 }  // namespace alloy::otelcol::receiver_filelog

@@ -153,14 +153,14 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       pending.reset();
       if (given != given_) continue;
       pause_ = StopSource();
-      // It has a copy, as it may be called on another thread while pause_ is replaced.
+      // The callback copies pause_, as it may run on another thread while pause_ is replaced.
       const std::stop_callback on_stop(stop, [copy = pause_]() mutable { copy.request_stop(); });
       if (stop.stop_requested()) co_return;
       co_await clock().sleep(given->arguments.poll_interval, pause_.get_token());
     }
   }
 
-  // Blocks, as the following do.
+  // This function and the following ones block.
   void look(const GivenPointer& pointer, const StopToken& stop) {
     const Given& given = *pointer;
     const bool is_new = std::exchange(last_, pointer) != pointer;
@@ -257,7 +257,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       if (!checkpoints || checkpoints->empty()) continue;
       Positions taken;
       for (const std::string& path : paths) {
-        if (stop.stop_requested()) return;  // The next run does it all.
+        if (stop.stop_requested()) return;  // The next run repeats the whole takeover.
         const auto compression =
             is_compressed(arguments, path) ? Compression::gz : Compression::none;
         if (const auto offset = find_checkpoint(*checkpoints, path, compression))
@@ -265,7 +265,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       }
       for (const auto& [key, position] : taken) positions_->put(key, position);
       logger().info("took over the positions of another program", {{"path", database}});
-      is_first_look_ = false;  // The other files have appeared since it ran.
+      is_first_look_ = false;  // Files without a checkpoint appeared after that program ran.
       return;
     }
   }
@@ -323,8 +323,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
         if (const auto file = file_tail::open_file(state.key.path))
           ::posix_fadvise(file->get(), 0, state.durable.bytes, POSIX_FADV_DONTNEED);
       }
-      // It is looked at twice, since somebody may be writing; and what has been rotated or
-      // truncated just now is another file than the one that is durable.
+      // A file is checked twice before deletion, since somebody may still be writing. A file that
+      // was just rotated or truncated isn't the one whose lines are durable.
       const auto info = inspect(state.key.path);
       const bool is_over = !has_progress && info && info->size > 0 &&
                            state.durable == file_tail::Tail::Durable{info->inode, info->size};
@@ -401,18 +401,18 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   std::unique_ptr<TailedTargets> targets_;
   GivenPointer given_;
   StopSource pause_;  // Ends the pause between two searches for files.
-  // Only for look():
+  // Only look() uses the following members.
   bool is_first_look_ = true;
-  bool is_first_search_ = false;  // Files of the first look are still to be begun.
+  bool is_first_search_ = false;  // The first search's files aren't all started yet.
   Positions unfinished_;
   GivenPointer last_;
   file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
-  std::vector<std::string> followed_;  // They are sorted.
-  std::vector<std::string> copies_;    // So are these, which the last look has left out.
+  std::vector<std::string> followed_;  // The followed paths, sorted.
+  std::vector<std::string> copies_;    // The sorted paths last skipped as copies.
   file_tail::FileSearch search_;
   bool is_complete_ = false;
-  std::map<std::string, file_tail::Tail::Durable, std::less<>> durable_;  // At the last look.
+  std::map<std::string, file_tail::Tail::Durable, std::less<>> durable_;  // As of the last poll.
 };
 
 Result<> check_without_files(const Arguments& arguments) {

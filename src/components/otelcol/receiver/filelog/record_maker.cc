@@ -79,12 +79,12 @@ Result<> RecordMaker::update(const Arguments& arguments) {
     sources.swap(sources_);
   }
   if (former == nullptr || !former->has_memory) return {};
-  // What waits was begun with the former rules, and ends with them.
+  // Unfinished records are completed with the former rules, under which they were begun.
   deferred_.run([&] {
     for (bool has_more = true; has_more;) {
       Batch batch;
       finish_waiting(former, &sources, SteadyTime::max(), batch);
-      (void)pass_on(batch, true);  // Refused records wait.
+      (void)pass_on(batch, true);  // Refused records are kept for a retry.
       has_more = batch.has_more;
     }
   });
@@ -403,7 +403,7 @@ void RecordMaker::flush(SteadyTime now) {
       const RulesPointer rules = this->rules();
       if (rules != nullptr && rules->has_memory) finish_waiting(rules, nullptr, now, batch);
       making.unlock();
-      (void)pass_on(batch, true);  // Refused records wait.
+      (void)pass_on(batch, true);  // Refused records are kept for a retry.
       has_more = batch.has_more;
     });
   }

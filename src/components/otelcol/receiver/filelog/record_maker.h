@@ -34,11 +34,12 @@ class RecordMaker final : public LogsReceiver,
     return forwarder_->destinations(otlp::Signal::logs);
   }
 
-  // Fails for arguments that can't be; the old ones hold then.
+  // Fails for invalid arguments, and then keeps the old ones.
   Result<> update(const Arguments& arguments);
 
   Result<> receive(const LogBatch& batch) override;
-  // Passes on what has waited long enough for more, and what was refused; at the end everything.
+  // Passes on records whose wait for more lines is over, and refused ones. At the end, it passes
+  // all.
   void flush(SteadyTime now);
   // Returns how often flushing is useful.
   Duration flush_interval() const;
@@ -66,7 +67,7 @@ class RecordMaker final : public LogsReceiver,
     uint64_t records = 0;
     std::string header;
     std::string uncounted;                   // Counting has paused within this record.
-    std::shared_ptr<const FileFacts> facts;  // It is null until the header has ended.
+    std::shared_ptr<const FileFacts> facts;  // Null until the header has ended.
   };
   struct File {
     Progress now;
@@ -75,26 +76,26 @@ class RecordMaker final : public LogsReceiver,
   struct Part {
     size_t bytes = 0;
     DeliveryPointer delivery;
-    std::string_view line;  // The batch that is being received owns it. It is empty afterwards.
+    std::string_view line;  // Points into the current batch, and is empty afterwards.
   };
-  // The files under one path, as far as their records go.
+  // The state of making records from the files under one path.
   struct Source {
     std::string path;
     uint64_t path_hash = std::hash<std::string>()(path);
     std::map<std::weak_ptr<const void>, File, std::owner_less<>> files;
-    File* file = nullptr;  // The last lines were its.
-    int64_t line_end = 0;  // It is the offset behind the last line and its newline.
+    File* file = nullptr;  // The file of the last lines.
+    int64_t line_end = 0;  // The offset after the last line and its newline.
     bool only_counts = false;
     bool is_truncated = false;  // The text is the rest of a record that has been passed on.
-    // Lines that belong to a record which may go on, and whose they are.
+    // The lines of a record that may still continue.
     std::string text;
     // Patterns see the text without the carriage returns of its line ends, so that `$` matches
     // there. This marks the newlines that had one, up to the last of them.
     std::vector<bool> had_return;
     std::deque<Part> parts;
-    size_t counted = 0;     // So many of its bytes are in `held_bytes_`.
+    size_t counted = 0;     // The text's bytes that are counted in `held_bytes_`.
     size_t unsearched = 0;  // Bytes at the end of the text in which no record was looked for yet.
-    std::array<std::string, 2> cut_characters;  // They are those of stdout and stderr.
+    std::array<std::string, 2> cut_characters;  // Incomplete characters of stdout and stderr.
     SteadyTime grown_at;
     SteadyTime used_at;
 
@@ -102,7 +103,7 @@ class RecordMaker final : public LogsReceiver,
     int64_t bytes_in_file(size_t begin, size_t end) const;
     int64_t offset_of_text() const { return line_end - bytes_in_file(0, text.size()); }
   };
-  using Sources = std::map<std::string, std::shared_ptr<Source>, std::less<>>;  // By path.
+  using Sources = std::map<std::string, std::shared_ptr<Source>, std::less<>>;  // Keyed by path.
   // Encoded records that were refused temporarily.
   struct Refused {
     otlp::Part part;
@@ -151,15 +152,15 @@ class RecordMaker final : public LogsReceiver,
   Counter& ended_early_;
   operators::OperatorFailures failures_{options_.metrics};
   DeferredWork deferred_;
-  std::optional<Arguments> given_;  // Only update() uses them.
+  std::optional<Arguments> given_;  // Only update() uses these arguments.
 
   // Shared by those that make records: the rules and sources stay the same until they are done.
   SharedMutex making_;
   mutable Mutex mutex_;
   RulesPointer rules_ GUARDED_BY(mutex_);
-  Mutex sources_mutex_;  // It also guards each source if records may wait.
+  Mutex sources_mutex_;  // Also guards each source if records can span batches.
   Sources sources_ GUARDED_BY(sources_mutex_);
-  // It is the size of all records that may go on.
+  // The total size of the unfinished records.
   size_t held_bytes_ GUARDED_BY(sources_mutex_) = 0;
   SteadyTime looked_at_ GUARDED_BY(sources_mutex_);  // When files that are gone were looked for.
   std::deque<Refused> refused_ GUARDED_BY(sources_mutex_);

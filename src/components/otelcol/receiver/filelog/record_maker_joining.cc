@@ -16,7 +16,7 @@ void RecordMaker::add_joined(Source& source, const Rules& rules, Batch& batch,
   const auto release = [&](size_t bytes) {
     while (bytes > 0 && !source.parts.empty()) {
       auto& [size, delivery, line] = source.parts.front();
-      line = {};  // It can't be read again by itself once a record has a part of it.
+      line = {};  // A line can't be read again by itself once a record has part of it.
       if (delivery && delivery != batch.delivery &&
           (batch.released.empty() || batch.released.back() != delivery))
         batch.released.push_back(delivery);

@@ -53,7 +53,7 @@ class EventReader {
       return fail("an event has an unexpected number of elements", ErrorKind::invalid);
     }
     if (reader.is_broken()) return fail("an event is malformed", ErrorKind::invalid);
-    std::string unpacked;  // Texts of records lie in it.
+    std::string unpacked;  // The records' texts point into this buffer.
     if (options.compressed == "gzip" || options.compressed == "zstd") {
       const size_t size_max =
           std::clamp(packed.size() * packing_ratio_max, unpacked_bytes_min, unpacked_bytes_max);
@@ -71,13 +71,13 @@ class EventReader {
   }
 
  private:
-  // Time and record. In version 2 of the format the time is in a list, with metadata behind it.
+  // Reads a [time, record] pair. In version 2 of the format, the time is a list with metadata.
   void read_entry(MessagePackReader& reader) {
     if (reader.array() != 2) return reader.refuse();
     read_record(reader);
   }
 
-  // Seconds, or an extension with nanoseconds.
+  // Reads a time given as seconds, or as a MessagePack extension with nanoseconds.
   static uint64_t read_time(MessagePackReader& reader) {
     const bool has_metadata = reader.peek() == PackedType::array;
     if (has_metadata && reader.array() != 2) reader.refuse();

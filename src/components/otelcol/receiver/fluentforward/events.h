@@ -13,7 +13,7 @@ namespace alloy::otelcol::receiver_fluentforward {
 
 struct Event {
   otlp::Part logs;
-  std::string_view chunk;  // To be acknowledged by this name; borrowed from the message.
+  std::string_view chunk;  // The id to acknowledge, borrowed from the message.
 };
 
 // `message` is one whole value of MessagePack. `memory`, if any, is asked before it is unpacked.

@@ -105,7 +105,7 @@ class EventSink final : public incoming::LineSink {
   }
   void drop(std::string_view, const Error& error) override {
     shared_->logger.warn("closing a connection", {{"remote", remote_}, {"err", error}});
-    // The number of its records is unknown.
+    // The dropped event counts as one record, since the real number is unknown.
     if (!is_broken_ && !is_acknowledged_ && memory_.has_refused())
       shared_->forwarder->count_dropped_records("memory", 1);
     is_broken_ = true;
@@ -172,7 +172,7 @@ class EventSink final : public incoming::LineSink {
   const std::shared_ptr<Shared> shared_;
   net::RequestMemory& memory_;
   std::string remote_;
-  std::string buffer_;  // It begins with the event that the scanner is in.
+  std::string buffer_;  // The buffer begins with the event that is being scanned.
   MessagePackScanner scanner_;
   std::string answer_;
   bool is_acknowledged_ = false;  // The client repeats what gets no answer.
@@ -211,7 +211,7 @@ class HeartbeatSink final : public incoming::LineSink {
 struct ForwardServer {
   AnyExecutor executor;
   std::unique_ptr<incoming::LineServer> events = nullptr;
-  std::unique_ptr<incoming::LineServer> heartbeats = nullptr;  // A unix socket has none.
+  std::unique_ptr<incoming::LineServer> heartbeats = nullptr;  // Null for a unix socket.
 
   std::string address() const { return events->address(); }
   Task<> run(StopToken stop) const {

@@ -121,7 +121,7 @@ struct Message {
   }
 };
 
-// A ReceivedMessage.
+// Parses Pub/Sub's ReceivedMessage.
 Message read_message(std::string_view encoded) {
   Message message;
   for (ProtobufReader received(encoded); received.next();) {
@@ -159,7 +159,7 @@ std::optional<otlp::Signal> signal_of(const Message& message, const Arguments& a
   return signal_of_encoding(arguments.encoding);
 }
 
-// A StreamingPullRequest.
+// Encodes the first StreamingPullRequest.
 std::string first_request(const Arguments& arguments) {
   const FlowControlArguments& flow = arguments.flow_control;
   ProtobufWriter request;
@@ -253,7 +253,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
       report_healthy("receiving");
   }
 
-  // The messages that are done with. All are passed on side by side.
+  // Passes all messages on concurrently, and returns those that can be acknowledged.
   Task<std::vector<std::string>> take_all(const std::string* answer, const Arguments* arguments,
                                           StopToken stop) {
     std::vector<std::string> done;

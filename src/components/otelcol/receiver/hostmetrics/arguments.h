@@ -21,7 +21,7 @@ template <const char* list_name>
 struct NameList {
   std::vector<std::string> names;
   MatchType match_type = MatchType::strict;
-  std::vector<SearchExpression> expressions;  // validate() makes them.
+  std::vector<SearchExpression> expressions;  // Compiled from `names` by validate().
 
   static constexpr auto schema() {
     return fields(optional<&NameList::names>(list_name, "Names, or regular expressions."),
@@ -117,7 +117,8 @@ struct FilesystemArguments {
 struct ProcessArguments {
   ChoosingArguments<names_list> choice;
   Duration scrape_process_delay = 0s;
-  bool is_muted = false;  // All arguments that mute errors share it, since none has an effect.
+  // All arguments that mute errors share this flag, since none has an effect.
+  bool is_muted = false;
 
   static consteval Field mute(std::string_view name) {
     return optional<&ProcessArguments::is_muted>(name, "Whether to keep quiet about such errors.")

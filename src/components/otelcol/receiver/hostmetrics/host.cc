@@ -17,7 +17,7 @@ using kernel::read_text;
 using kernel::to_double_or_zero;
 using kernel::words;
 
-// They are in the order of /proc/stat.
+// The CPU states in the order of /proc/stat.
 constexpr std::array<std::string_view, 8> cpu_states = {"user", "nice",      "system",  "idle",
                                                         "wait", "interrupt", "softirq", "steal"};
 
@@ -43,7 +43,7 @@ Result<> scrape_cpu_info(const Host& host, SwitchedMetricsBuilder& builder) {
     if (key == "cpu MHz")
       builder.add("system.cpu.frequency", to_double_or_zero(value) * 1e6, {{"cpu", cpu}});
   });
-  // ARM names no cores there, and has one thread in each.
+  // On ARM, /proc/cpuinfo lists no cores, and each core has one thread.
   builder.add("system.cpu.physical.count",
               cores.empty() ? host.cpu_count() : static_cast<double>(cores.size()));
   return {};
@@ -158,7 +158,7 @@ void add_nfs(std::string_view side, const NamedNumbers& file, SwitchedMetricsBui
 // Returns the types of file systems that are on a device.
 Result<std::set<std::string>> read_device_types(const Host& host) {
   TRY(const std::string text, read_text(host.paths.in_proc("filesystems")));
-  std::set<std::string> types = {"zfs"};  // The kernel lists it as one without a device.
+  std::set<std::string> types = {"zfs"};  // The kernel lists ZFS as having no device.
   for_each_line(text, [&](std::string_view line) {
     if (!line.starts_with("nodev")) types.emplace(trim(line));
   });

@@ -34,7 +34,7 @@ class NamedNumbers {
 // All scrapers of one scrape share these values.
 struct Host {
   const kernel::Paths& paths;
-  const NamedNumbers& stat;  // It has the content of /proc/stat.
+  const NamedNumbers& stat;  // The content of /proc/stat.
   // Sums start at the boot as it was first seen, since `btime` moves whenever the clock is set.
   SwitchedMetricsBuilder::Origin origin;
   Duration uptime;

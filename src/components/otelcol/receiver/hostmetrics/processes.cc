@@ -149,7 +149,7 @@ double seconds_between(WallTime earlier, WallTime later) {
 Result<> scrape_process_counts(const Host& host, SwitchedMetricsBuilder& builder) {
   std::map<std::string_view, double> counts;
   for (const ProcessStat& process : read_processes(host.paths)) ++counts[status_of(process.state)];
-  // As in the Collector, these two are the kernel's own counts, which include threads.
+  // As in the Collector, "running" and "blocked" are the kernel's counts, which include threads.
   counts["running"] = host.stat.at("procs_running");
   counts["blocked"] = host.stat.at("procs_blocked");
   for (const auto& [status, count] : counts)

@@ -205,7 +205,7 @@ class HttpChecker {
     Scraped scraped;
     for (size_t i = 0; i < checks_.size(); ++i) {
       add_outcome(checks_[i], outcomes[i], now, builder);
-      // No metric is missing because of it, so it doesn't count as a failure.
+      // A failed request leaves no metric missing, so it doesn't count as a failed scrape.
       if (!outcomes[i].status) scraped.problem = outcomes[i].status.error().message();
     }
     scraped.metrics = builder.build();

@@ -21,7 +21,7 @@ struct Validation {
   std::optional<int64_t> min_size;
   std::optional<int64_t> max_size;
   std::string regex;
-  // validate() makes these two.
+  // validate() fills the next two members.
   std::vector<std::string> steps;
   std::optional<SearchExpression> expression;
 

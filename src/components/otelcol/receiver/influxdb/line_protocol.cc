@@ -23,7 +23,7 @@ std::optional<FieldValue> read_value(std::string_view text) {
     if (!number) return std::nullopt;
     return static_cast<int64_t>(*number);
   }
-  // Names of numbers that are none are no numbers here.
+  // Words such as "nan" and "inf" aren't accepted as numbers.
   if (text.find_first_not_of("+-.0123456789eE") != std::string_view::npos) return std::nullopt;
   return read_whole<double>(text);
 }
@@ -42,8 +42,8 @@ bool LineReader::skip(char c) {
   return true;
 }
 
-// Up to one of `ends` or the end of the line. A backslash makes the character behind it ordinary if
-// that is one of `escaped`; otherwise it is one itself, also before another backslash.
+// Reads a name up to one of `ends` or the end of the line. A backslash only escapes the characters
+// in `escaped`; otherwise it is literal, also before another backslash.
 std::string_view LineReader::take_name(std::string_view ends, std::string_view escaped) {
   size_t size = 0;
   bool has_escapes = false;

@@ -201,7 +201,7 @@ bool MetricWriter::add_line_of_distribution(const Place& place, const Point& poi
 
 void MetricWriter::write(const Place& place, std::string_view name, Distribution& distribution) {
   std::ranges::sort(distribution.buckets, RisingNumbers());
-  // No bucket has more than there is: so they are values of quantiles.
+  // No bucket can exceed the total count, so larger numbers must be the values of quantiles.
   const bool has_values = std::ranges::any_of(
       distribution.buckets, [&](const auto& bucket) { return bucket.second > distribution.count; });
   if (has_values && distribution.count > 0) distribution.quantiles.swap(distribution.buckets);
@@ -241,7 +241,7 @@ void MetricWriter::add(const Point& point, uint64_t time_ns) {
   constexpr size_t tag_bytes_min = 16;
   for (const Point::Tag& tag : point.tags)
     bytes_each += std::max(tag.key.size() + tag.value.size(), tag_bytes_min);
-  // Real fields are half as long as the items of other formats.
+  // Two fields count as one item, since fields are half as long as the items of other formats.
   budget_.add_items((point.fields.size() + 1) / 2);
   for (size_t i = 0; i < point.fields.size(); ++i) {
     if (!budget_.add_repeated(bytes_each)) return;

@@ -21,7 +21,7 @@ class MetricWriter {
   void add(const Point& point, uint64_t time_ns);
   // Fields that are neither numbers nor part of a metric: texts and booleans have no place in one.
   size_t left_out() const { return left_out_; }
-  // Fails if the tags of points, which each of their fields has as a metric, come to too much.
+  // Fails if the points' tags, which the metric of each field repeats, exceed the budget.
   Result<otlp::Part> build();
 
  private:

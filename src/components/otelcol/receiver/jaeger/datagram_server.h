@@ -15,7 +15,7 @@ namespace alloy::otelcol::receiver_jaeger {
 
 struct DatagramServerOptions {
   ThriftReader::Protocol protocol = ThriftReader::Protocol::compact;
-  std::string_view transport;  // As metrics call it.
+  std::string_view transport;  // The transport's name in metrics.
   std::string endpoint;
   size_t queue_size = 0;
   size_t packet_bytes_max = 0;
@@ -33,7 +33,7 @@ class DatagramServer {
   DatagramServer(const DatagramServer&) = delete;
   DatagramServer& operator=(const DatagramServer&) = delete;
 
-  // "127.0.0.1:41234": where it really listens.
+  // Returns the address on which it really listens, such as "127.0.0.1:41234".
   std::string address() const;
   // Takes datagrams until asked to stop; what waits then is passed on first.
   Task<> run(StopToken stop);

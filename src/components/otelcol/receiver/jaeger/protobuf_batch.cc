@@ -152,7 +152,7 @@ class RequestReader {
         case 9:
           if (field.is_bytes()) read_event(field.bytes(), span);
           return;
-        case 10:  // One of its own counts more than that of the batch.
+        case 10:  // A span's own process overrides that of the batch.
           return void(process = field.bytes());
         default:
           return;
@@ -213,7 +213,7 @@ class RequestReader {
 
   Builder builder_;
   std::map<std::string_view, ResourceOfProcess> resources_;  // The key is the encoded process.
-  std::string_view batch_process_;                           // It lies in the request.
+  std::string_view batch_process_;                           // Points into the request.
   ResourceOfProcess* batch_resource_ = nullptr;
   std::string problem_;
 };

@@ -9,7 +9,7 @@
 
 namespace alloy::otelcol::receiver_jaeger {
 
-// A PostSpansRequest.
+// Parses a PostSpansRequest.
 Result<otlp::Part> read_post_spans(std::string_view request);
 
 }  // namespace alloy::otelcol::receiver_jaeger

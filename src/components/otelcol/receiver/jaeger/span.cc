@@ -18,7 +18,7 @@ std::string_view text_of(const AnyValue& value) {
   return value.is(AnyKind::text) ? value.as_text() : std::string_view();
 }
 
-// The text of an attribute, which goes.
+// Removes an attribute and returns its text.
 std::optional<std::string_view> take_text(Attributes& attributes, std::string_view key) {
   const AnyValue* value = attributes.find(key);
   if (value == nullptr) return std::nullopt;

@@ -33,11 +33,11 @@ inline constexpr uint32_t sampled_flag = 1;
 // older one, as in Grafana Alloy.
 void put_tag(Scratch& scratch, otlp::Attributes& attributes, std::string_view key,
              const otlp::AnyValue& value);
-// For a process whose tags are the attributes: gives them the names of the conventions.
+// Renames the attributes that hold a process's tags according to the conventions.
 void translate_process(Scratch& scratch, std::string_view service, otlp::Attributes& attributes);
-// For an event whose fields are the attributes.
+// Converts an event whose attributes hold Jaeger's log fields.
 void translate_event(otlp::SpanEvent& event);
-// For a span with name, times and flags, whose tags are the attributes.
+// Converts a span that already has its name, times and flags, and its tags as attributes.
 void translate_span(Scratch& scratch, const Relations& relations, TraceStateTag trace_state,
                     otlp::Span& span);
 

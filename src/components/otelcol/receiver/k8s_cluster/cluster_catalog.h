@@ -9,24 +9,24 @@
 
 namespace alloy::otelcol::k8s_cluster {
 
-// It has those that switches can name.
+// The catalog of the metrics and attributes that the arguments can switch by name.
 extern const MetricCatalog fixed_catalog;
 
 // Returns "k8s.node.condition_memory_pressure" for "MemoryPressure".
 std::string name_of_node_condition(std::string_view type);
 
-// It also has the metrics of nodes that the arguments ask for.
+// The fixed catalog plus the node metrics that the arguments ask for.
 class ClusterCatalog {
  public:
   struct NodeMetric {
-    std::string type;  // As Kubernetes calls the condition or resource.
+    std::string type;  // Kubernetes' name of the condition or resource.
     std::string metric;
     std::string unit;
   };
 
   ClusterCatalog(std::span<const std::string> node_conditions,
                  std::span<const std::string> allocatable_types);
-  // Its members refer to each other.
+  // The class can't be copied, because its members refer to each other.
   ClusterCatalog(const ClusterCatalog&) = delete;
   ClusterCatalog& operator=(const ClusterCatalog&) = delete;
 

@@ -20,7 +20,7 @@ class ClusterState {
     ObservedPointer object;
   };
 
-  // The table must outlive this.
+  // The table must outlive this object.
   void add_kind(const Kind& kind, const kubernetes::ObjectTable& table);
 
   // The table is empty for a kind that isn't followed.

@@ -34,7 +34,7 @@ class EntityEvents {
   const ClusterState& cluster_;
   const Duration interval_;
   std::map<Key, Change> waiting_;
-  Key last_taken_;  // The next call goes on after it, so that busy objects don't hold up others.
+  Key last_taken_;  // The next call resumes after this key, so busy objects delay no others.
 };
 
 }  // namespace alloy::otelcol::k8s_cluster

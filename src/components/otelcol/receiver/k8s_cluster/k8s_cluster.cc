@@ -55,7 +55,7 @@ struct Following {
   ClusterState cluster = {};
   EntityEvents events{cluster, arguments.metadata_collection_interval};
   Event has_events = {};
-  StopSource until_listed = {};  // It also stops when the term ends.
+  StopSource until_listed = {};  // Also stopped when the leader's term ends.
 };
 
 // Returns the plural names of the kinds below a prefix of the API.

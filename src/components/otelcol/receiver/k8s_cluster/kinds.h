@@ -7,15 +7,15 @@
 
 namespace alloy::otelcol::k8s_cluster {
 
-// pods.cc
+// Defined in pods.cc.
 extern const Kind pods;
-// nodes.cc
+// Defined in nodes.cc.
 extern const Kind nodes;
-// namespaces.cc
+// Defined in namespaces.cc.
 extern const Kind namespaces;
 extern const Kind resource_quotas;
 extern const Kind openshift_quotas;
-// workloads.cc
+// Defined in workloads.cc.
 extern const Kind replication_controllers;
 extern const Kind deployments;
 extern const Kind replica_sets;
@@ -24,10 +24,10 @@ extern const Kind stateful_sets;
 extern const Kind jobs;
 extern const Kind cron_jobs;
 extern const Kind autoscalers;
-// volumes.cc
+// Defined in volumes.cc.
 extern const Kind volumes;
 extern const Kind volume_claims;
-// services.cc
+// Defined in services.cc.
 extern const Kind services;
 extern const Kind endpoint_slices;
 

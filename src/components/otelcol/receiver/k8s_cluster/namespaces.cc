@@ -34,9 +34,9 @@ struct ObservedQuota final : ObservedObject {
   static constexpr bool is_entity = false;
 
   struct Amount {
-    std::string_view metric;  // It is a literal.
+    std::string_view metric;  // The metric's name, a string literal.
     std::string resource;
-    std::string name_space;  // Only the shares of an OpenShift quota have one.
+    std::string name_space;  // Only set for a namespace's share of an OpenShift quota.
     int64_t value = 0;
     bool operator==(const Amount&) const = default;
   };

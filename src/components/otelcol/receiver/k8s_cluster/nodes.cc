@@ -1,4 +1,4 @@
-// Nodes.
+// Reports the metrics and entities of nodes.
 #include <algorithm>
 
 #include "base/ascii.h"

@@ -20,8 +20,8 @@ struct Kind;
 
 // A thing that an entity event describes.
 struct Entity {
-  std::string type;     // "k8s.pod"
-  std::string id_name;  // "k8s.pod.uid"
+  std::string type;     // An entity type such as "k8s.pod".
+  std::string id_name;  // The id's attribute, such as "k8s.pod.uid".
   std::string id;
   std::map<std::string, std::string> attributes;
 
@@ -56,7 +56,7 @@ struct Reading {
 struct ObservedObject : kubernetes::ClusterObject {
   static constexpr bool is_entity = true;
 
-  // These and the labels are empty unless entity events are wanted.
+  // The next members and the labels are empty unless entity events are wanted.
   std::string created;
   std::vector<OwnerReference> owners;
   Texts facts;  // Attributes of the entity that are particular to the kind.
@@ -83,10 +83,9 @@ struct ObservedObject : kubernetes::ClusterObject {
 
 struct KindNames {
   std::string_view kind;  // As entity events call it: "Deployment".
-  // What its attributes begin with: "k8s.deployment". It is empty if the kind isn't reported
-  // itself.
+  // The prefix of the kind's attributes: "k8s.deployment". Empty if the kind isn't reported itself.
   std::string_view subject;
-  std::string_view metric_prefixes;  // Blanks stand between them.
+  std::string_view metric_prefixes;  // The prefixes are separated by blanks.
   std::string_view api_prefix;
   std::string_view plural;
   bool is_namespaced = true;

@@ -46,12 +46,12 @@ int64_t number_among(std::span<const std::string_view> texts, std::string_view t
 struct PodContainer {
   std::string name;
   std::vector<Reading> resources;
-  bool has_status = false;  // The other members are from its status.
+  bool has_status = false;  // If set, the members below come from the container's status.
   bool is_ready = false;
   int64_t restarts = 0;
   std::string id;
   std::string image;
-  std::string_view state;  // It is one of container_states, or empty.
+  std::string_view state;  // One of container_states, or empty.
   std::string reason;
   std::string last_reason;  // Why its previous run ended.
   std::optional<int64_t> started;

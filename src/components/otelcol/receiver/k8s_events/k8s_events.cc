@@ -47,7 +47,7 @@ class Repetitions {
  private:
   const Duration interval_;
   std::set<std::string> muted_;
-  std::deque<std::pair<SteadyTime, std::string>> passed_;  // It has the same UIDs, oldest first.
+  std::deque<std::pair<SteadyTime, std::string>> passed_;  // The muted UIDs, oldest first.
 };
 
 class K8sEvents final : public FetchingReceiver<Arguments> {
@@ -86,7 +86,7 @@ class K8sEvents final : public FetchingReceiver<Arguments> {
   otlp::Part make_logs(std::span<const ObjectNews> news, Repetitions& repetitions) {
     TelemetryBuilder<otlp::LogRecord> logs;
     for (const auto& [kind, event] : news) {
-      if (kind == ObjectNews::Kind::deleted) continue;  // It has only expired.
+      if (kind == ObjectNews::Kind::deleted) continue;  // A deleted event has only expired.
       if (kind == ObjectNews::Kind::modified &&
           !repetitions.admit(event->meta.uid, clock().steady())) {
         filtered_.add();

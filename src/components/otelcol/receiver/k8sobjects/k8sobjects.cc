@@ -49,7 +49,7 @@ struct ObjectsArguments {
         blocks<&T::exclude_namespaces>("exclude_namespaces", "Namespaces to leave out."));
   }
   Result<> validate() const {
-    // The last two never become records.
+    // BOOKMARK and ERROR never become records.
     constexpr std::string_view types[] = {"ADDED", "MODIFIED", "DELETED", "BOOKMARK", "ERROR"};
     for (const std::string& type : exclude_watch_type)
       if (!contains(types, std::string_view(type)))
@@ -80,7 +80,7 @@ struct ObjectsArguments {
     };
     if (mode == Mode::pull) return "";
     if (kind == listed) return "ADDED";
-    // It may have been either, so it is only left out if both are.
+    // A missed change may be ADDED or MODIFIED, so it is only left out if both are excluded.
     if (kind == missed) return wanted("ADDED") ? "ADDED" : wanted("MODIFIED");
     return wanted(kind == added ? "ADDED" : kind == modified ? "MODIFIED" : "DELETED");
   }

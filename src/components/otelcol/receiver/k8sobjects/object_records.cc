@@ -27,7 +27,7 @@ Result<> ObjectRecords::add(const kubernetes::WholeObject& object, std::string_v
   if (!root.is_object()) return fail("it is not a JSON object", ErrorKind::invalid);
   Scratch& scratch = builder_.scratch();
   const AnyValue content = to_any_value(root, scratch);
-  // In a list of a built-in kind, only the list itself has these two.
+  // In a list of a built-in kind, only the list itself has `kind` and `apiVersion`.
   if (!root["kind"] && !root["apiVersion"]) {
     put(scratch, content.as_map(), "kind", AnyValue::text(resource_.kind));
     put(scratch, content.as_map(), "apiVersion", AnyValue::text(resource_.api_version));

@@ -25,8 +25,8 @@ constexpr std::string_view azure_scope =
     "github.com/open-telemetry/opentelemetry-collector-contrib/pkg/translator/azure";
 
 enum class AzureForm : uint8_t {
-  text,           // Unless it is empty.
-  required_text,  // Even if it is missing.
+  text,           // A text, omitted if empty.
+  required_text,  // A text, written even if it is missing.
   integer,
   any,
 };
@@ -150,8 +150,8 @@ class AzureLogs {
   }
 
   TelemetryBuilder<otlp::LogRecord> logs_;
-  std::unordered_map<std::string_view, ScopeItems*> scopes_;  // By the id of the resource.
-  const std::string_view program_version_;                    // Of the caller.
+  std::unordered_map<std::string_view, ScopeItems*> scopes_;  // Keyed by resource id.
+  const std::string_view program_version_;                    // The caller owns the text.
 };
 
 }  // namespace

@@ -54,7 +54,7 @@ class SpanWriter {
   static constexpr std::array<std::string_view, 5> value_types = {"STRING", "BOOL", "INT64",
                                                                   "FLOAT64", "BINARY"};
 
-  // Both spellings are allowed.
+  // A member may have its JSON name or its original protobuf name.
   static JsonNode member(const JsonNode& node, std::string_view name, std::string_view original) {
     const JsonNode found = node[name];
     return found ? found : node[original];
@@ -77,7 +77,7 @@ class SpanWriter {
     return number.value_or(0);
   }
 
-  // A number, or a text as JSON has no other form for some.
+  // Reads a number, which is a string for values that JSON has no number for.
   double real(const JsonNode& node) {
     if (!node) return 0;
     const std::string text = node.scalar_text();

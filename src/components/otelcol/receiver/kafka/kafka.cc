@@ -37,7 +37,7 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
     for (const otlp::Signal signal : otlp::all_signals) {
       if (!is_wanted(signal)) continue;
       Arguments own = *arguments;
-      // Each is a member of the group, and needs a name of its own.
+      // Each signal's consumer is a member of the group, and needs an instance id of its own.
       if (are_several && !own.group_instance_id.empty()) {
         own.group_instance_id += fmt::format("-{}", otlp::name_of(signal));
       }
@@ -49,7 +49,7 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
   Task<> receive_signal(Arguments arguments, otlp::Signal signal, StopToken stop) {
     const auto* identity = options().services.find<Identity>();
     const std::string version = identity ? identity->version : "";
-    auto settings = *receiver_settings_of(arguments, signal, version);  // Was checked.
+    auto settings = *receiver_settings_of(arguments, signal, version);  // The arguments are valid.
     settings.gatherer.may_join = [this, signal] { return joiners(signal).join_all(); };
     settings.group.gather = [this, gatherer = std::move(settings.gatherer)] {
       return std::make_unique<TelemetryGatherer>(options(), forwarder(), topics_, gatherer);
@@ -77,7 +77,7 @@ class KafkaReceiver final : public FetchingReceiver<Arguments> {
 
   Joiners& joiners(otlp::Signal signal) const { return joiners_[static_cast<size_t>(signal)]; }
 
-  mutable std::array<Joiners, otlp::signal_count> joiners_;  // Noted when arguments are checked.
+  mutable std::array<Joiners, otlp::signal_count> joiners_;  // Set when arguments are checked.
   TopicSeries topics_{options()};
 };
 

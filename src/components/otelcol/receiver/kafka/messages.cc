@@ -24,7 +24,7 @@ using otlp::AnyValue;
 using otlp::Signal;
 using TagTypes = receiver_zipkin::TagTypes;
 
-// Reads what comes as a whole. Small messages are appended without that.
+// Wraps a parser that returns a whole request. Readers of small messages append directly.
 template <class Read>
 MessageReader reader_of(Read read) {
   return [read = std::move(read)](std::string_view message, uint64_t now_ns,
@@ -126,7 +126,7 @@ Result<MessageReader> text_reader_of(const std::string& name) {
     return std::unexpected(std::move(found).error().with_context("invalid text encoding"));
   const auto encoding = std::make_shared<file_tail::TextEncoding>(*std::move(found));
   return [encoding](std::string_view message, uint64_t now_ns, std::string& encoded) {
-    if (encoding->is_verbatim() && is_ascii(message)) {  // Needs no copy.
+    if (encoding->is_verbatim() && is_ascii(message)) {  // ASCII text needs no copy.
       return append_record(BodyKind::text, message, now_ns, encoded);
     }
     std::string text;

@@ -20,8 +20,8 @@ struct MessageContent {
   std::string problem;  // Explains why they are left out.
 };
 
-// Reads one message and appends its telemetry to `encoded`, unless it fails; `now_ns` is for what
-// doesn't say its time. Not twice at the same time.
+// Reads one message and appends its telemetry to `encoded`, unless it fails. Items without a time
+// get `now_ns`. A reader must not be called concurrently.
 using MessageReader = std::function<Result<MessageContent>(std::string_view message,
                                                            uint64_t now_ns, std::string& encoded)>;
 

@@ -14,15 +14,15 @@ namespace {
 
 constexpr std::string_view cooperative = "cooperative-sticky";
 
-// "range,roundrobin". A member that gives back partitions one by one can't be in a group with
-// members that give back all of them. Strategies of another kind than the first one are therefore
-// omitted.
+// Returns a list such as "range,roundrobin". A member that gives back partitions one by one can't
+// be in a group with members that give back all of them. Strategies of another kind than the first
+// one are therefore omitted.
 std::string strategies_of(const Arguments& arguments) {
   std::vector<std::string> given = arguments.group_rebalance_strategies;
   if (!arguments.group_rebalance_strategy.empty()) given = {arguments.group_rebalance_strategy};
   if (given.empty()) given = {"range"};
   for (std::string& strategy : given) {
-    if (strategy == "sticky") strategy = cooperative;  // The only sticky one that there is.
+    if (strategy == "sticky") strategy = cooperative;  // librdkafka's only sticky strategy.
   }
   std::string text;
   for (const std::string& strategy : given) {

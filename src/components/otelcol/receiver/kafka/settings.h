@@ -12,12 +12,12 @@
 namespace alloy::otelcol::receiver_kafka {
 
 struct ReceiverSettings {
-  kafka::GroupSettings group;  // Without what makes its gatherer, and its tokens.
+  kafka::GroupSettings group;  // The caller adds the gatherer's factory and the tokens.
   GathererSettings gatherer;
   std::optional<KafkaTokenSource> tokens;
 };
 
-// Fails for what can't be. The program's version is for telemetry that names it.
+// Fails for invalid arguments. `program_version` is for encodings that put it into telemetry.
 Result<ReceiverSettings> receiver_settings_of(const Arguments& arguments, otlp::Signal signal,
                                               const std::string& program_version = "");
 

@@ -20,7 +20,7 @@ constexpr size_t joined_bytes_max = 256 << 10;
 constexpr size_t spare_bytes_max = 8 << 20;
 // How often to look for the end of a partition.
 constexpr uint64_t end_interval_ns = 100'000'000;
-// As many as an exporter sends side by side by default: it would store the others on its disk.
+// An exporter sends this many requests at once by default, and would store further ones on disk.
 constexpr size_t under_way_max = 10;
 constexpr size_t under_way_few = under_way_max / 2;
 // Components that gather telemetry answer late, and get the rest after this time. As the batch
@@ -236,7 +236,7 @@ bool TelemetryGatherer::add(const kafka::Message& message) {
   }
   Item& item = growing_.back();
   const size_t bytes_before = item.encoded->size();
-  const auto content = read(message, now, *item.encoded);  // Which joins it with those before.
+  const auto content = read(message, now, *item.encoded);  // This appends to the earlier messages.
   bytes_ += item.encoded->size() - bytes_before + (item.client ? bytes_of(*item.client) : 0);
   if (!content) {
     note_unreadable(message, content.error().message(), 1);
@@ -324,7 +324,7 @@ Task<bool> TelemetryGatherer::wait_for_room(StopToken stop) {
   co_return true;
 }
 
-// What the next component takes although the receiver stops needn't be read again after that.
+// Waits for the last answers at a stop, so that accepted messages needn't be read again.
 Task<> TelemetryGatherer::wait_for_last_answers() {
   const SteadyTime deadline = options_.clock.steady() + answer_timeout;
   while (under_way_ > 0 && options_.clock.steady() < deadline) {
@@ -332,7 +332,7 @@ Task<> TelemetryGatherer::wait_for_last_answers() {
   }
 }
 
-// Hands the item on and waits for the answer. Nothing: it is durable or sent.
+// Hands the item on and waits for the answer. Returns nothing once it is durable or sent.
 Task<std::optional<Refusal>> TelemetryGatherer::offer(Item* item, StopToken abandon) {
   if (item->items == 0) co_return std::nullopt;
   auto refusal = co_await forwarder_.hand_on(
@@ -341,7 +341,7 @@ Task<std::optional<Refusal>> TelemetryGatherer::offer(Item* item, StopToken aban
                   .items = item->items,
                   .delivery = nullptr,
                   .client = item->client,
-                  .is_stored = true,  // Kafka has it until the offset is committed.
+                  .is_stored = true,  // Kafka keeps the data until the offset is committed.
                   .memory = item->encoded},
       std::move(abandon), &item->kept);
   if (refusal) {

@@ -23,10 +23,10 @@ struct GathererSettings {
   MessageReader read;
   std::vector<std::string> headers;  // Headers that become resource attributes.
   outgoing::RetryPolicy retries;
-  // With these, messages block those after them instead of being dropped.
-  bool holds_failed = false;   // It applies when the retries have ended.
-  bool holds_invalid = false;  // It applies to those that are unreadable or refused for good.
-  // Tells whether the next component joins messages anyway. Null: it doesn't.
+  // With the next two flags, a failed message blocks later ones instead of being dropped.
+  bool holds_failed = false;   // For messages whose retries have run out.
+  bool holds_invalid = false;  // For messages that are unreadable or refused for good.
+  // Tells whether the next component joins messages anyway. A null function means that it doesn't.
   std::function<bool()> may_join;
 };
 
@@ -54,19 +54,19 @@ class TelemetryGatherer final : public kafka::Gatherer {
     int32_t broker = -1;
     std::shared_ptr<void> kept_series = nullptr;
     Counter* records = nullptr;
-    Counter* messages = nullptr;  // The same under its former name.
+    Counter* messages = nullptr;  // `records` under its former name.
     Counter* bytes = nullptr;
     Gauge* offset = nullptr;  // Null until there is a message.
     Gauge* lag = nullptr;
-    int64_t end_offset = -1;   // As the consumer knew it at the time below.
-    uint64_t end_read_at = 0;  // In nanoseconds.
+    int64_t end_offset = -1;   // The partition's end as known at `end_read_at`.
+    uint64_t end_read_at = 0;  // When `end_offset` was read, in nanoseconds.
   };
   // A message, or several that follow each other.
   struct Item {
-    const kafka::Partition* partition = nullptr;  // Of its source.
-    int64_t offset = 0;                           // The first one.
+    const kafka::Partition* partition = nullptr;  // Points into the item's Source.
+    int64_t offset = 0;                           // The first message's offset.
     size_t messages = 1;
-    // The next components may share it.
+    // The encoded telemetry, which the next components may share.
     std::shared_ptr<std::string> encoded;
     size_t items = 0;
     std::shared_ptr<const otlp::ClientContext> client;
@@ -102,20 +102,20 @@ class TelemetryGatherer final : public kafka::Gatherer {
   TopicSeries& topics_;
   const GathererSettings settings_;
   std::vector<Item> growing_;
-  size_t messages_ = 0;      // In the growing batch.
-  size_t bytes_ = 0;         // What they have become, with their headers.
+  size_t messages_ = 0;      // The messages in the growing batch.
+  size_t bytes_ = 0;         // The growing batch's encoded size, including headers.
   bool are_joined_ = false;  // Whether the growing batch joins messages.
   std::vector<Item> delivering_;
   size_t under_way_ = 0;  // This many items wait for the next component's answer.
   // The value is the first offset of an item that waits for another attempt.
   std::map<kafka::Partition, int64_t> paused_;
   bool has_news_ = false;  // A pause or a partition has ended.
-  alloy::Event answered_;  // Fewer are under way. Other receivers have their own Event.
+  alloy::Event answered_;  // Wakes the wait for answers. Other receivers have their own `Event`.
   // Memory of earlier batches: for large messages, new memory would cost more than what is done
   // with it.
   std::vector<std::shared_ptr<std::string>> spare_;
   size_t spare_bytes_ = 0;
-  std::list<Source> sources_;  // The one that was used last comes first.
+  std::list<Source> sources_;  // The most recently used source comes first.
   std::list<Source> ended_;    // The items that are being delivered may point to these.
 };
 

@@ -11,7 +11,7 @@
 
 namespace alloy::otelcol::receiver_kafka {
 
-// The gatherers of all signals share one, on the component's strand.
+// The gatherers of all signals share one instance, on the component's strand.
 class TopicSeries {
  public:
   explicit TopicSeries(const Options& component) : component_(component) {}

@@ -21,7 +21,7 @@ struct Allowance {
 };
 
 struct ContainerDetails {
-  std::string id;  // It lacks the runtime's prefix, and is empty before the container exists.
+  std::string id;  // The id without the runtime's prefix; empty before the container exists.
   Allowance allowance;
 };
 
@@ -35,7 +35,7 @@ struct VolumeDetails {
 
 struct PodDetails {
   std::string name_space;
-  Allowance allowance;  // It has the sums of those amounts that all containers have.
+  Allowance allowance;  // The sums of those amounts that all containers have.
   std::map<std::string, ContainerDetails, std::less<>> containers;
   std::map<std::string, VolumeDetails, std::less<>> volumes;
 };

@@ -135,7 +135,7 @@ class StatusPage {
       const HttpClientArguments client{
           .proxy_url = arguments_.proxy_url, .tls = arguments_.tls, .auth = arguments_.auth};
       CO_TRY(auto settings, client.options(identity_));
-      settings.proxy.from_environment = false;  // The page is usually closed to a proxy.
+      settings.proxy.from_environment = false;  // Proxies usually can't access the status page.
       CO_TRY(client_, net::HttpClient::create(options_.executor.any(), std::move(settings)));
     }
     constexpr size_t page_bytes_max = 64 << 10;

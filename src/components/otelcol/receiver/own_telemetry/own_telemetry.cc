@@ -50,7 +50,7 @@ void put_texts(Scratch& scratch, otlp::Attributes& attributes, const auto& pairs
         AnyValue::text(scratch.keep(std::string_view(value))));
 }
 
-// All three signals share these.
+// The state that all three signals share.
 struct Outlet {
   explicit Outlet(const Options& options) : outputs(options) {}
 
@@ -141,7 +141,7 @@ class Spans final : public ExportedReceiver<otlp::Batch>, public outgoing::LineR
   const std::shared_ptr<Outlet> outlet_;
 };
 
-// It borrows the families until the metrics are built.
+// The writer borrows the families until the metrics are built.
 struct MetricsWriter {
   TelemetryBuilder<otlp::Metric>& builder;
   otlp::ScopeItems<otlp::Metric>& scope;

@@ -177,7 +177,7 @@ class PostgresScraper {
   const Arguments arguments_;
   const Identity identity_;
   const WallTime start_;
-  std::unique_ptr<sql::Connection> connection_;  // It leads to the database "postgres".
+  std::unique_ptr<sql::Connection> connection_;  // Connected to the database "postgres".
 };
 
 }  // namespace

@@ -18,7 +18,7 @@ struct Column {
 };
 
 struct Query {
-  std::string_view topic;  // Errors begin with it.
+  std::string_view topic;  // The prefix of error messages.
   std::string_view statement;
   std::span<const Column> columns;
 };
@@ -75,7 +75,7 @@ constexpr Column conflict_columns[] = {
     {"confl_snapshot", "postgresql.query.conflicts", conflict_type, "snapshot"},
     {"confl_bufferpin", "postgresql.query.conflicts", conflict_type, "bufferpin"},
     {"confl_deadlock", "postgresql.query.conflicts", conflict_type, "deadlock"}};
-// Each of them has one row.
+// Each of these queries returns one row.
 constexpr Query database_queries[] = {
     {"activity", "SELECT * FROM pg_stat_database WHERE datname = current_database()",
      activity_columns},

@@ -13,7 +13,7 @@ namespace alloy::otelcol::receiver_postgresql {
 
 // A query that fails is noted in `scraped`, and doesn't keep the others from being asked.
 struct Report {
-  std::string instance;  // It is the value of service.instance.id.
+  std::string instance;  // The value of service.instance.id.
   SwitchedMetricsBuilder& builder;
   Scraped& scraped;
 };

@@ -34,7 +34,7 @@ TargetKey target_of(const Series& series, const SeriesStore& store) {
   return {store.label(series, "job"), store.label(series, "instance")};
 }
 
-// The key of the resource is one that no scope has.
+// Returns the scope that an info series describes. target_info gets a key that no scope has.
 ScopeKey describes(const Series& series, const SeriesStore& store) {
   if (store.label(series, metric_name_label) == "target_info") return {.schema_url = "\n"};
   return {store.label(series, "otel_scope_name"), store.label(series, "otel_scope_version"),
@@ -53,11 +53,11 @@ void add_origins(const Origins& origins, const MetricBatch& batch, const SeriesS
       for (const auto& [scope, position] : found->second) piece.samples.push_back(position);
 }
 
-// A point has its labels twice.
+// Estimates the memory of a point, which holds its labels twice.
 template <class Item>
 uint64_t bytes_of_point(const Item& item, const SeriesStore& store) {
   constexpr uint64_t point_bytes = 200;
-  constexpr uint64_t bucket_bytes = 48;  // Each form on the way has its own list of counts.
+  constexpr uint64_t bucket_bytes = 48;  // Each conversion step copies the counts.
   uint64_t bytes = point_bytes;
   if constexpr (requires { item.histogram; })
     bytes += bucket_bytes * item.histogram->bucket_count();
@@ -208,7 +208,7 @@ std::vector<BatchPiece> divide(const MetricBatch& batch, const SeriesStore& stor
   for (const Sample& each : batch.samples) ++ranges[family_name(name_of(each.series))].samples;
   for (const auto& each : batch.histograms) ++ranges[family_name(name_of(each.series))].samples;
   size_t count = 0;
-  size_t room = 0;  // What is left in the last piece.
+  size_t room = 0;  // The samples that still fit into the last piece.
   for (auto& [name, range] : ranges) {
     if (range.samples > room) {
       if (range.samples > sizes.whole_metric_max)

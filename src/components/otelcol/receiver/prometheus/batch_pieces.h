@@ -8,7 +8,7 @@
 
 namespace alloy::otelcol::receiver_prometheus {
 
-// It has positions in the batch, since copies of all samples would take too much memory.
+// A piece holds indexes into the batch, since copies of all samples would take too much memory.
 struct BatchPiece {
   std::vector<uint32_t> samples;
   std::vector<uint32_t> histograms;

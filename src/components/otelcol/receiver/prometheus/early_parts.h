@@ -23,7 +23,7 @@ class EarlyParts {
   static constexpr size_t early_bytes_max = 4 << 20;
   static constexpr Duration wait_max = 5min;
 
-  // They stay after their use, because the request with the count may be repeated.
+  // Parts are kept after their use, because the request with the count may be repeated.
   struct Parts {
     std::optional<double> sum;
     std::vector<std::pair<double, double>> buckets;

@@ -191,7 +191,7 @@ Family& Families::family_of(const Series& series, const Place& place,
     metadata.type = FamilyType::histogram;
     kind = native->uses_custom_buckets() ? Kind::histogram : Kind::exponential_histogram;
   } else if (kind == Kind::histogram && name == place.name) {
-    kind = Kind::exponential_histogram;  // Only the end of a native one comes as a sample.
+    kind = Kind::exponential_histogram;  // A native histogram's stale marker is a plain sample.
   }
   ScopeFamilies& scope = place.target->scopes[place.scope];
   // The start time of a counter joins it if the counter has the family's name, without "_total". In
@@ -322,7 +322,7 @@ Result<> Families::add(const MetricBatch& batch) {
     }
   }
   for (const HistogramSample& sample : batch.histograms) {
-    // A few bytes can claim billions of them.
+    // A few bytes of input can claim billions of empty buckets.
     constexpr uint64_t empty_buckets_max = 10'000'000;
     const uint64_t empty_buckets = empty_buckets_of(sample.histogram->positive_spans) +
                                    empty_buckets_of(sample.histogram->negative_spans);

@@ -42,7 +42,7 @@ struct Point {
   double value = 0;  // The value of a gauge or sum.
   std::optional<double> count;
   std::optional<double> sum;
-  int64_t created_ms = 0;                          // 0: unknown.
+  int64_t created_ms = 0;                          // The creation time, or 0 if unknown.
   std::vector<std::pair<double, double>> buckets;  // Bounds or quantiles, and their values.
   const NativeHistogram* native = nullptr;
   std::vector<const Exemplar*> exemplars;
@@ -61,7 +61,7 @@ struct ScopeKey {
   std::string_view name;
   std::string_view version;
   std::string_view schema_url;
-  // Only the Collector's rules make them, of the other labels `otel_scope_*`.
+  // The other `otel_scope_*` labels, which only become attributes under the Collector's rules.
   std::vector<std::pair<std::string_view, std::string_view>> attributes = {};
   auto operator<=>(const ScopeKey&) const = default;
 };
@@ -121,7 +121,7 @@ class Families {
     Target* target = nullptr;
     ScopeKey scope;
     std::string_view name;
-    std::vector<Label> labels;  // Without those that name the target and the scope.
+    std::vector<Label> labels;  // The labels, except those of the target and the scope.
   };
 
   std::vector<Label> labels_of(const Series& series) const;
@@ -138,11 +138,13 @@ class Families {
   const CollectorRules* const rules_;
   const bool is_aggregated_ = current_batch_facts().is_aggregated;
   const bool has_several_times_ = may_have_several_times();
-  std::map<std::pair<const Series*, int64_t>, int64_t> created_;  // The key has the time then.
+  // Creation times by series and time.
+  std::map<std::pair<const Series*, int64_t>, int64_t> created_;
   // The start times of aggregated samples, by their series and time.
   std::map<std::pair<const Series*, int64_t>, int64_t> starts_;
   std::map<TargetKey, Target> targets_;
-  std::unordered_map<const Series*, Point*> points_;  // For what refers to samples.
+  // Each series' point, for attaching exemplars.
+  std::unordered_map<const Series*, Point*> points_;
   bool needs_points_ = false;
   otlp::RequestBudget budget_;
   size_t dropped_ = 0;

@@ -12,10 +12,10 @@ namespace alloy::otelcol::receiver_prometheus {
 
 class KnownMetadata {
  public:
-  // Not for several threads at once: hold a lock for this and as long as what find() gave is used.
-  // `family` is the series' name without what the series of a family differ in.
+  // This isn't thread-safe: hold a lock for the call, and while a result of find() is in use.
+  // `family` is the series' name without suffixes such as "_bucket".
   void learn(const SeriesMetadata& told, std::string_view family) {
-    // Beyond so many all are forgotten, until they are told again.
+    // Beyond these limits, all metadata is forgotten until it is sent again.
     if (kept_.size() >= kept_max || by_family_.size() >= kept_max || bytes_ > metadata_bytes_max) {
       bytes_ = 0;
       entries_.clear();

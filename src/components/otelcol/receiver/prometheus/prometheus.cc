@@ -85,9 +85,8 @@ class Converter final : public ExportedReceiver<MetricBatch>,
         flow::lost(flow::metrics), {{"reason", std::string(reason)}});
   }
 
-  // The processors behind it take several times what a piece takes here, so the pieces of a scrape
-  // follow the free memory. Which metrics stay whole mustn't depend on that, nor how a client's
-  // next attempt is divided.
+  // Later processors need several times a piece's memory, so a scrape's pieces are sized by the
+  // free memory. That mustn't affect which metrics stay whole, nor how a client's retry is divided.
   PieceSizes piece_sizes(const MetricBatch& batch) const {
     if (memory_ == nullptr || memory_->limit() == 0) return {SIZE_MAX, SIZE_MAX};
     const auto bytes_for = [](uint64_t memory_bytes) {

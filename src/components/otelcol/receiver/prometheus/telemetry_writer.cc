@@ -31,7 +31,7 @@ uint64_t to_nano(int64_t milliseconds) {
 
 uint64_t to_count(double value) { return value > 0 ? static_cast<uint64_t>(value) : 0; }
 
-// "host:80", "[::1]:80"; what is neither is a host.
+// Splits "host:80" or "[::1]:80" into host and port. Any other text is taken as a host.
 std::pair<std::string_view, std::string_view> split_instance(std::string_view instance) {
   const size_t colon = instance.rfind(':');
   if (colon == std::string_view::npos) return {instance, ""};
@@ -88,7 +88,7 @@ class Writer {
       }
     }
     Written written{.points = points_, .without_count = without_count_};
-    written.encoded.reserve(scratch_.bytes());  // It would take twice as much while it grows.
+    written.encoded.reserve(scratch_.bytes());  // Growing would need twice the memory.
     telemetry.append_to(written.encoded);
     return written;
   }
@@ -109,7 +109,7 @@ class Writer {
     otlp::Attributes& attributes = resource.attributes;
     const auto [host, port] = split_instance(key.instance);
     const bool has_older_names = families_.collector_rules() == nullptr;
-    // A sum over many targets may lack either.
+    // A sum over many targets may lack `job` or `instance`.
     if (!key.job.empty()) set(attributes, "service.name", key.job);
     if (key.instance.empty()) return set(attributes, target.attributes);
     if (is_known_elsewhere(host)) {
@@ -363,7 +363,7 @@ class Writer {
   const Families& families_;
   const std::string_view version_;
   Scratch scratch_;
-  // A point takes several times less memory once it is encoded, so only one is kept in these.
+  // These buffers hold one point at a time, since an encoded point takes several times less memory.
   Scratch point_scratch_{4 << 10};
   std::string point_text_;
   size_t points_ = 0;

@@ -131,7 +131,7 @@ class RedisScraper {
   const Identity identity_;
   StopSource hang_up_;
   std::unique_ptr<redis::Client> client_;
-  // These tell a restart of the server.
+  // The next members reveal a restart of the server.
   std::string run_id_;
   int64_t uptime_ = INT64_MAX;
   WallTime start_;

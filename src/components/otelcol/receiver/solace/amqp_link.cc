@@ -66,7 +66,7 @@ Task<Result<std::unique_ptr<AmqpLink>>> AmqpLink::open(AmqpOptions options, AnyE
                           .tls = link->options_.tls},
                          std::move(blocking), real_clock().steady() + idle_max, std::move(stop)));
   CO_TRY(co_await link->shake_hands());
-  link->connection_->set_deadline(SteadyTime::max());  // From here on, keep_up() watches.
+  link->connection_->set_deadline(SteadyTime::max());  // keep_up() now detects silence.
   co_return link;
 }
 
@@ -111,7 +111,7 @@ Task<Result<>> AmqpLink::attach() {
   put(amqp_frame, begin.null().number(0).number(frames_ahead).number(frames_ahead));
   AmqpWriter source(source_code);
   AmqpWriter attach(attach_code);
-  // Its name, its handle, that we receive, and that each side settles as it likes.
+  // The fields are the link's name, its handle, the role "receiver", and default settle modes.
   attach.text("rx").number(0).boolean(true).null().null();
   put(amqp_frame, attach.described(source.text(options_.queue)).described(AmqpWriter(target_code)));
   CO_TRY(co_await send_now());
@@ -158,7 +158,7 @@ Task<Result<AmqpLink::Frame>> AmqpLink::read_frame() {
     CO_TRY(co_await read_more(size));
     consumed_ = size;
     std::string_view body = std::string_view(incoming_).substr(begin, size - begin);
-    if (body.empty()) continue;  // It is there, says the broker.
+    if (body.empty()) continue;  // An empty frame is the broker's heartbeat.
     CO_TRY(AmqpValue performative, read_amqp(body));
     co_return Frame{std::move(performative), body};
   }
@@ -213,7 +213,7 @@ Task<Result<AmqpMessage>> AmqpLink::receive() {
       co_return fail("a message is too large");
     }
     sections += frame.payload;
-    if (performative[5].number != 0) continue;  // More comes.
+    if (performative[5].number != 0) continue;  // More frames of the message follow.
     ++next_message_;
     ++unsettled_;
     if (credit_ > 0) --credit_;

@@ -12,7 +12,7 @@
 namespace alloy::otelcol::receiver_solace {
 
 struct AmqpOptions {
-  std::string address;  // "host:port"
+  std::string address;  // The broker as "host:port".
   std::optional<net::TlsClientOptions> tls;
   std::string mechanism;  // The SASL mechanism, such as "PLAIN".
   std::string credentials;
@@ -22,7 +22,7 @@ struct AmqpOptions {
 
 struct AmqpMessage {
   uint32_t delivery = 0;
-  std::string topic;  // The `to` of its properties.
+  std::string topic;  // The message's `to` property.
   std::string data;
 };
 
@@ -31,7 +31,7 @@ enum class Outcome : uint8_t {
   failed,  // The broker may deliver it again.
 };
 
-// All calls on one strand.
+// All methods must be called on one strand.
 class AmqpLink {
  public:
   // Opens everything up to the queue. `stop` ends the connection, then and later.
@@ -39,11 +39,11 @@ class AmqpLink {
                                                       Clock* clock, StopToken stop);
 
   Task<Result<AmqpMessage>> receive();
-  // Says so to the broker, soon.
+  // Queues the outcome of a delivery, which is sent to the broker soon.
   void settle(uint32_t delivery, Outcome outcome);
 
-  // Sends what there is to say, and now and then that we are there; until asked to stop. Stops
-  // `connection` when it is lost, or when the broker is silent for too long. Runs beside receive().
+  // Sends pending frames and heartbeats until it is asked to stop. Stops `connection` when it is
+  // lost, or when the broker is silent for too long. Runs beside receive().
   Task<> keep_up(StopSource connection, StopToken stop);
 
  private:
@@ -61,7 +61,7 @@ class AmqpLink {
   Task<Result<>> read_more(size_t size);
   // The next frame with something in it; it is borrowed until the next call.
   Task<Result<Frame>> read_frame();
-  // The same, where nothing but this performative may come.
+  // Reads the next frame, and fails unless it is this performative.
   Task<Result<AmqpValue>> expect(uint64_t code);
   Task<Result<>> send_now();
   void put(uint8_t type, const AmqpWriter& performative);
@@ -75,11 +75,11 @@ class AmqpLink {
   std::string outgoing_;  // The message that keep_up() sends.
   Event has_outgoing_;
   Duration silence_max_ = 0s;  // How long the broker waits for a message from us; 0 means for ever.
-  // Waits for data of the broker. Returns nothing if there is no need to wait.
+  // When the present wait for the broker's data began, or nothing if there is no wait.
   std::optional<SteadyTime> waiting_since_;
   uint32_t next_transfer_ = 0;  // The broker's number for the next frame with a part of a message.
-  uint32_t next_message_ = 0;   // The same for messages.
-  uint32_t unsettled_ = 0;      // Messages that are not done with.
+  uint32_t next_message_ = 0;   // The broker's number for the next message.
+  uint32_t unsettled_ = 0;      // The number of unsettled messages.
   uint32_t credit_ = 0;         // The number of further messages that the broker may send.
 };
 

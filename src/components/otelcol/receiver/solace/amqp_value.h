@@ -15,9 +15,9 @@ struct AmqpValue {
 
   Kind kind = Kind::null;
   uint64_t code = 0;            // The code of its descriptor; 0 means none.
-  uint64_t number = 0;          // Also of a boolean.
-  std::string_view text;        // Strings, symbols and binaries.
-  std::vector<AmqpValue> list;  // Lists and arrays.
+  uint64_t number = 0;          // The value of a number or a boolean.
+  std::string_view text;        // The value of a string, symbol or binary.
+  std::vector<AmqpValue> list;  // The elements of a list or an array.
 
   // An element of the list; what is not there is null.
   const AmqpValue& operator[](size_t index) const;
@@ -27,15 +27,15 @@ struct AmqpValue {
 // Takes one value off the front. Texts are borrowed.
 Result<AmqpValue> read_amqp(std::string_view& bytes);
 
-// A list with a descriptor, as all that AMQP says is.
+// Writes a list with a descriptor, which is the form of all AMQP performatives.
 class AmqpWriter {
  public:
   explicit AmqpWriter(uint8_t code) : code_(code) {}
 
   AmqpWriter& null();
   AmqpWriter& boolean(bool value);
-  AmqpWriter& number(uint32_t value);        // uint
-  AmqpWriter& text(std::string_view value);  // string
+  AmqpWriter& number(uint32_t value);        // Writes an AMQP uint.
+  AmqpWriter& text(std::string_view value);  // Writes an AMQP string.
   AmqpWriter& symbol(std::string_view value);
   AmqpWriter& binary(std::string_view value);
   AmqpWriter& described(const AmqpWriter& value);

@@ -228,7 +228,7 @@ class SolaceReceiver final : public FetchingReceiver<Arguments> {
     }
   }
 
-  // False if it was asked to stop before anybody took them.
+  // Returns false if it was asked to stop before a receiver took the spans.
   Task<bool> pass_spans(const otlp::Part* spans, const Arguments* arguments, StopToken stop) {
     std::shared_ptr<void> kept;
     while (co_await forwarder().await_reload(otlp::Signal::traces, stop)) {

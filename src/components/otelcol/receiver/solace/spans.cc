@@ -39,7 +39,7 @@ std::string address_text(std::string_view bytes) {
   return inet_ntop(family, bytes.data(), text.data(), text.size()) == nullptr ? "" : text.data();
 }
 
-// "rmid1:aaaaa-bbbbbbbbbbb-cccccccc-dddddddd"
+// Formats an id as "rmid1:aaaaa-bbbbbbbbbbb-cccccccc-dddddddd".
 std::string group_message_id(std::string_view bytes) {
   const std::string hex = to_hex(bytes);
   if (bytes.size() != 17 || bytes.front() != 1) return hex;
@@ -174,7 +174,7 @@ void SpanMaker::set_property(otlp::Attributes& attributes, std::string_view entr
   set(attributes, kept(fmt::format("messaging.solace.user_properties.{}", name)), value);
 }
 
-// key=value;metadata,…  (www.w3.org/TR/baggage)
+// Parses baggage of the form key=value;metadata,… (www.w3.org/TR/baggage).
 void SpanMaker::set_baggage(otlp::Attributes& attributes, std::string_view baggage) {
   for (const std::string_view member : split(baggage, ',')) {
     const size_t end = std::min(member.find(';'), member.size());
@@ -232,7 +232,7 @@ Result<otlp::Part> SpanMaker::receive(std::string_view data) {
   constexpr std::array<std::string_view, 3> modes = {"persistent", "non_persistent", "direct"};
   otlp::Span& span = add_span(SpanKind::consumer, "receive", "receive");
   span.name = "(unknown) receive";
-  // Zeros are not on the wire.
+  // Protobuf omits fields that are zero, so all values start at zero.
   uint64_t mode = 0;
   std::array<uint64_t, 3> sizes = {};
   std::array<std::string_view, 2> addresses;

@@ -11,7 +11,7 @@
 namespace alloy::otelcol::receiver_solace {
 namespace {
 
-// format-branch-global
+// Formats the id of a distributed transaction as format-branch-global.
 std::string distributed_id(std::string_view encoded) {
   uint64_t format = 0;
   std::string branch;

@@ -168,7 +168,7 @@ void add_log(const Event& event, Writer<otlp::LogRecord>& writer) {
   record.attributes = event.fields;
 }
 
-// Numbers, or texts that are some, become gauges; the other fields are their attributes.
+// Fields with numbers or numeric texts become gauges; the other fields are their attributes.
 void add_metrics(const Event& event, Writer<otlp::Metric>& writer, otlp::RequestBudget& budget) {
   Scratch& scratch = writer.builder().scratch();
   Attributes attributes;

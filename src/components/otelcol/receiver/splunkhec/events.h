@@ -15,7 +15,7 @@ namespace alloy::otelcol::receiver_splunkhec {
 // Information that applies to all events of a request.
 struct Context {
   const AttributeNames* names = nullptr;
-  std::string_view access_token;  // Empty: it doesn't become an attribute.
+  std::string_view access_token;  // If empty, no attribute is added for it.
   bool takes_logs = true;
   bool takes_metrics = true;
 };
@@ -33,9 +33,9 @@ struct Telemetry {
   otlp::Part metrics;
 };
 
-// The error is the body of the answer, status 400.
+// An error's message is the body of the response with status 400.
 Result<Telemetry> read_events(std::string_view body, const Context& context);
-// Text as it is; `time_ns` 0: it is not known.
+// Turns raw text into records. A `time_ns` of 0 means that the time is unknown.
 Result<otlp::Part> read_raw(std::string_view body, Splitting splitting, const Origin& origin,
                             uint64_t time_ns, const Context& context);
 

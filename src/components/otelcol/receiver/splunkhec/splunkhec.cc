@@ -16,7 +16,7 @@ net::ServerResponse hec_answer(int status, std::string_view body) {
   return response;
 }
 
-// Also without dashes, in braces, or as a URN.
+// Accepts a UUID, also without dashes, in braces, or as a URN.
 bool is_uuid(std::string_view text) {
   constexpr std::string_view urn = "URN:UUID:";
   if (text.size() == 36 + urn.size() && net::equals_ignoring_case(text.substr(0, urn.size()), urn))

@@ -14,7 +14,7 @@ struct MetricInfo {
   std::string_view unit;
   Kind kind;
   std::string_view description;
-  bool is_usual = true;  // It is created unless it is switched off.
+  bool is_usual = true;  // The metric is enabled by default.
 };
 
 struct AttributeInfo {

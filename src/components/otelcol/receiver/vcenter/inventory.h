@@ -16,17 +16,17 @@ class Inventory {
   // Returns the properties to request.
   static const Vsphere::Wanted& wanted();
 
-  // All of these types.
+  // Returns all objects of these types.
   std::vector<const ManagedObject*> all(std::initializer_list<std::string_view> types) const;
-  // Null for none.
+  // Returns null if no object has the id.
   const ManagedObject* find(const std::string& id) const;
-  // The nearest object of this type around it, or itself.
+  // Returns the object itself or its nearest ancestor of this type.
   const ManagedObject* around(const ManagedObject& object, std::string_view type) const;
-  // "/Berlin/host/cluster/Resources/pool"
+  // Returns an inventory path such as "/Berlin/host/cluster/Resources/pool".
   std::string path_of(const ManagedObject& object) const;
 
  private:
-  // A machine in a vApp has no folder; its host leads on.
+  // A machine in a vApp has no folder, so its host counts as its parent.
   const ManagedObject* parent_of(const ManagedObject& object) const;
 
   std::map<std::string, ManagedObject> objects_;

@@ -9,15 +9,15 @@ namespace {
 
 using otlp::AnyValue;
 
-constexpr double packets_interval = 20;  // Seconds that their counters sum up.
+constexpr double packets_interval = 20;  // The seconds that packet counters sum up.
 
 AnyValue label(const char* text) { return AnyValue::text(text); }
 
 // This decides how the value of a counter becomes that of a metric.
 enum class Scale : uint8_t {
-  whole,       // As it is.
-  per_second,  // A total of the interval.
-  per_20,      // A total of twenty seconds.
+  whole,       // The value is used unchanged.
+  per_second,  // A total that is divided by its interval.
+  per_20,      // A total that is divided by twenty seconds.
   share,       // Milliseconds of the interval as a percentage.
 };
 
@@ -25,7 +25,7 @@ struct CounterMetric {
   const char* counter;
   Metric metric;
   Scale scale = Scale::whole;
-  const char* attribute = nullptr;  // Null: none.
+  const char* attribute = nullptr;  // Null if the metric has no such attribute.
   const char* value = nullptr;
   bool has_instance = true;
 };
@@ -157,7 +157,7 @@ class Reader {
   void read_machine(const ManagedObject& machine);
 
  private:
-  // Begins a resource with where it is.
+  // Begins a resource with the attributes that locate the object.
   void begin(const ManagedObject& object);
   void add_samples(const Samples& samples, const std::string& id,
                    std::span<const CounterMetric> metrics);

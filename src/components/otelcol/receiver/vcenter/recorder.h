@@ -20,7 +20,7 @@ class Recorder {
   void attribute(ResourceAttribute which, std::string_view value);
 
   using Attributes = std::initializer_list<std::pair<std::string_view, otlp::AnyValue>>;
-  // Nothing for metrics that are switched off. `time` 0: now.
+  // Does nothing for a metric that is switched off. A `time` of 0 means now.
   void add(Metric metric, int64_t value, Attributes attributes = {}, uint64_t time = 0) {
     add(metric, otlp::NumberValue::of(value), attributes, time);
   }

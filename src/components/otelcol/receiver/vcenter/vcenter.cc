@@ -92,7 +92,7 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
       co_return std::unexpected(std::move(objects).error());
     }
     const Inventory inventory(*std::move(objects));
-    Result<> problem;  // Everything else is sent all the same.
+    Result<> problem;  // After an error, the other metrics are still sent.
     const Measured measured = co_await measure(server, &inventory, &problem, stop);
     Recorder recorder(*arguments, static_cast<uint64_t>(clock().wall().time_since_epoch() / 1ns));
     record(inventory, measured, recorder);
@@ -131,7 +131,7 @@ class VcenterReceiver final : public FetchingReceiver<Arguments> {
           *problem = std::unexpected(found.error());
           continue;
         }
-        // The UUID of a cluster stands nowhere else: whose it is goes with the samples.
+        // A cluster's UUID appears nowhere else, so each sample carries the id of its cluster.
         for (auto& [uuid, samples] : *found) {
           for (Sample& sample : samples) sample.instance = id;
         }

@@ -17,7 +17,7 @@ constexpr std::string_view session_cookie = "vmware_soap_session";
 // knows only the calls of the oldest version.
 constexpr std::string_view usual_version = "9.1.0.0";
 constexpr int objects_of_answer_max = 1000;
-constexpr int sample_interval = 20;  // Seconds; what hosts measure themselves.
+constexpr int sample_interval = 20;  // The hosts' own interval, in seconds.
 constexpr int64_t vsan_interval = 300;
 
 std::string with_tag(std::string_view tag, std::string_view content) {
@@ -33,7 +33,7 @@ uint64_t nanoseconds_of(std::string_view text, const char* layout, const TimeZon
   return time ? static_cast<uint64_t>(time->unix_nanoseconds()) : 0;
 }
 
-// "a,b", as values in CSV come.
+// Splits comma-separated values such as "a,b".
 std::vector<std::string_view> cells_of(std::string_view text) {
   return text.empty() ? std::vector<std::string_view>() : split(text, ',');
 }
@@ -288,7 +288,7 @@ Task<Result<Samples>> Vsphere::vsan_samples(std::string cluster, std::string kin
           reference_tag("cluster", {"ClusterComputeResource", cluster}) + "</VsanPerfQueryPerf>",
       std::move(stop));
   Samples samples;
-  if (!answer) co_return samples;  // Most clusters have none, and say so by a fault.
+  if (!answer) co_return samples;  // Clusters without vSAN answer with a fault.
   for (const XmlElement& entity : answer->children) {
     const std::string id = entity["entityRefId"].text;
     const std::vector<std::string_view> times = cells_of(entity["sampleInfo"].text);

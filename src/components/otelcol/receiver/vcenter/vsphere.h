@@ -16,8 +16,8 @@ namespace alloy::otelcol::receiver_vcenter {
 
 // A managed object: its type and its identifier.
 struct Reference {
-  std::string type;  // "HostSystem"
-  std::string id;    // "host-12"
+  std::string type;  // A type such as "HostSystem".
+  std::string id;    // An id such as "host-12".
   auto operator<=>(const Reference&) const = default;
 };
 
@@ -34,13 +34,13 @@ struct ManagedObject {
 struct Sample {
   std::string counter;
   std::string instance;  // Distinguishes several devices.
-  uint64_t time = 0;     // Unix nanoseconds
-  int64_t interval = 0;  // Seconds
+  uint64_t time = 0;     // The time in Unix nanoseconds.
+  int64_t interval = 0;  // The interval in seconds.
   int64_t value = 0;
 };
 using Samples = std::map<std::string, std::vector<Sample>>;  // The key is the id of the object.
 
-// All calls on one strand.
+// All methods must be called on one strand.
 class Vsphere {
  public:
   static Result<std::unique_ptr<Vsphere>> create(const Arguments& arguments,
@@ -56,8 +56,8 @@ class Vsphere {
   Task<Samples> samples(const std::vector<Reference>* objects,
                         const std::vector<std::string>* counters, Result<>* problem,
                         StopToken stop);
-  // The same for vSAN, of all entities of a kind ("host-domclient") in a cluster, by their UUIDs.
-  // Empty where there is no vSAN.
+  // Returns the vSAN samples of all entities of a kind ("host-domclient") in a cluster, by their
+  // UUIDs. The result is empty without vSAN.
   Task<Result<Samples>> vsan_samples(std::string cluster, std::string kind,
                                      const std::vector<std::string>* labels, WallTime now,
                                      StopToken stop);

@@ -11,7 +11,7 @@
 
 namespace alloy::otelcol::receiver_zipkin {
 
-// "10.0.0.1" for four bytes; empty if the bytes are no address.
+// Formats an address of 4 or 16 bytes, as in "10.0.0.1". Returns "" for other sizes.
 inline std::string_view keep_address(Scratch& scratch, std::string_view bytes) {
   if (bytes.size() != 4 && bytes.size() != 16) return {};
   constexpr std::string_view mapped_prefix("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
@@ -27,7 +27,7 @@ inline std::string_view keep_address(Scratch& scratch, std::string_view bytes) {
   return scratch.keep(std::string_view(fmt::format("::{:x}:{:x}", group(12), group(14))));
 }
 
-// The same for an IPv6 address as its sender wrote it. Any other text stays as it is.
+// Rewrites the text of an IPv6 address in canonical form. Any other text stays as it is.
 inline std::string_view keep_ipv6_text(Scratch& scratch, std::string_view text) {
   char bytes[16];
   if (text.empty() || ::inet_pton(AF_INET6, std::string(text).c_str(), bytes) != 1) return text;

@@ -113,7 +113,7 @@ std::string_view read_binary_annotations(const V1Span& from, Scratch& scratch, o
   for (const BinaryAnnotation& each : from.binary_annotations) {
     if (!each.host.service.empty()) service = each.host.service;
     std::string_view key = each.key;
-    if (key == "lc") {  // "Local component".
+    if (key == "lc") {  // "lc" stands for "local component".
       key = "component";
       component = each.text;
     }

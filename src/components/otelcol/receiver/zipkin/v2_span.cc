@@ -82,7 +82,7 @@ Result<> read_attributes(std::string_view json, std::string_view dropped, Scratc
   return fail(fmt::format("not a number of dropped attributes: {}", quote_abridged(dropped)));
 }
 
-// "<trace id>|<span id>|<trace state>|<attributes>|<dropped>"
+// Parses a link of the form "<trace id>|<span id>|<trace state>|<attributes>|<dropped>".
 Result<> read_link(std::string_view text, Scratch& scratch, otlp::Span& span) {
   const auto parts = split(text, '|');
   if (parts.size() < 5) return {};
@@ -99,7 +99,7 @@ Result<> read_link(std::string_view text, Scratch& scratch, otlp::Span& span) {
                          link.dropped_attributes_count);
 }
 
-// "<name>", or "<name>|<attributes>|<dropped>"
+// Parses an event of the form "<name>" or "<name>|<attributes>|<dropped>".
 Result<> read_event(const Annotation& annotation, Scratch& scratch, otlp::Span& span) {
   auto& event = span.events.push_back(scratch, otlp::Lazy<otlp::SpanEvent>::create(scratch)).edit();
   event.time_unix_nano = annotation.time_ns;

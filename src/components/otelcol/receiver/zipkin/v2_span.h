@@ -34,8 +34,8 @@ struct V2Span {
   uint64_t id = 0;
   uint64_t parent = 0;
   std::string_view name;
-  std::string_view kind;  // "CLIENT"
-  uint64_t start_ns = 0;  // 0: it was not said.
+  std::string_view kind;  // A span kind such as "CLIENT".
+  uint64_t start_ns = 0;  // 0 if the span has no start time.
   uint64_t duration_ns = 0;
   Endpoint local;
   Endpoint remote;

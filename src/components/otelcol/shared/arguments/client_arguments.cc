@@ -75,7 +75,7 @@ Result<net::grpc::ClientOptions> GrpcClientSettings::options(std::string_view en
 }
 
 Result<CompressionName> parse_compression_name(std::string_view text) {
-  // Grafana Alloy refuses the encodings lz4 and x-snappy-framed, so the last two stand for them.
+  // Grafana Alloy refuses lz4 and x-snappy-framed, so "lz4-framed" and "snappy-framed" stand in.
   constexpr std::array<std::string_view, 9> known = {
       "", "none", "gzip", "zlib", "deflate", "snappy", "zstd", "snappy-framed", "lz4-framed"};
   if (std::ranges::find(known, text) != known.end()) return CompressionName{std::string(text)};

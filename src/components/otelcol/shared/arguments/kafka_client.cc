@@ -13,7 +13,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// "2.0.0"
+// Accepts a version such as "2.0.0".
 bool is_kafka_version(std::string_view text) {
   const std::vector<std::string_view> parts = split(text, '.');
   return parts.size() >= 2 && parts.size() <= 4 &&

@@ -24,7 +24,7 @@ struct KafkaClientArguments {
 };
 
 struct KafkaTokenSource {
-  AuthHandlerPointer handler;  // It is null for a cluster of AWS.
+  AuthHandlerPointer handler;  // Null for a Kafka cluster of AWS.
   std::string aws_region;
 
   // A handler doesn't say when its token expires, but caches it, so it is asked often.

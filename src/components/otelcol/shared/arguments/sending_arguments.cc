@@ -52,7 +52,7 @@ Result<> RetryArguments::validate() const {
 }
 
 outgoing::RetryPolicy RetryArguments::policy() const {
-  // Less than no time is no time.
+  // A negative interval counts as zero.
   const Duration first = std::max<Duration>(initial_interval, 0s);
   return {.backoff_min = first,
           .backoff_max = std::max(first, max_interval),

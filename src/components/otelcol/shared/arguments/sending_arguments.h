@@ -13,7 +13,7 @@ namespace alloy::otelcol {
 
 // The unit of sizes.
 enum class Sizer : uint8_t { requests, items, bytes };
-// Nothing for an unknown name.
+// Returns nothing for an unknown name.
 std::optional<Sizer> sizer_by_name(std::string_view name);
 
 struct QueueBatchArguments {

@@ -106,7 +106,7 @@ struct GrpcServerArguments {
   }
   bool operator==(const GrpcServerArguments&) const = default;
 
-  // Without methods.
+  // Returns the server's options, without any gRPC methods yet.
   Result<net::grpc::ServerOptions> options() const;
 };
 

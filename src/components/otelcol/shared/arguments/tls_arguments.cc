@@ -13,7 +13,7 @@ namespace {
 
 using net::TlsVersion;
 
-// OpenSSL 3.0 doesn't have it.
+// OpenSSL 3.0 doesn't support this curve.
 constexpr std::string_view newest_curve = "X25519MLKEM768";
 
 Result<TlsVersion> parse_version(std::string_view text, std::string_view which) {
@@ -30,7 +30,7 @@ Result<TlsVersion> parse_version(std::string_view text, std::string_view which) 
       ErrorKind::invalid);
 }
 
-// The names that the collector has for them, in Go's words.
+// Maps the Collector's names of curves to Go's names.
 Result<std::vector<std::string>> curves_of(const TlsSettings& settings) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 4> known = {
       {{"P256", "CurveP256"}, {"P384", "CurveP384"}, {"P521", "CurveP521"}, {"X25519", "X25519"}}};

@@ -114,7 +114,7 @@ struct TlsClientArguments {
   Result<> validate() const { return settings.validate(); }
   bool operator==(const TlsClientArguments&) const = default;
 
-  // Every client decides by this. As in Grafana Alloy, an authority wins over `insecure`; without
+  // All clients use this test. As in Grafana Alloy, a configured CA overrides `insecure`; without
   // TLS, the other settings are irrelevant.
   bool uses_tls() const {
     return !insecure || !settings.ca_pem.empty() || !settings.ca_file.empty();

@@ -11,13 +11,13 @@
 namespace alloy::otelcol {
 namespace {
 
-// A file has this much that isn't used, then the client, then the telemetry. The `kind` of its
+// A file has this many unused bytes, then the client, then the telemetry. The `kind` of its
 // description is the size of the client.
 constexpr size_t head_bytes = 16;
 // A file's size is a multiple of this.
 constexpr size_t step_bytes = size_t{64} << 10;
-// Batches that are being sent have a file each. After a backlog, most of these go, and large ones
-// always do.
+// Each batch that is being sent has a file. After a backlog, only a few small files are kept for
+// reuse.
 constexpr size_t spare_max = 2;
 constexpr size_t spare_bytes_max = size_t{16} << 20;
 
@@ -145,7 +145,7 @@ queue::FinishBatch finish_batch_file(otlp::Signal signal) {
     if (bytes.size() <= head_bytes + info.kind) return false;
     const std::string_view all(bytes.data() + head_bytes, bytes.size() - head_bytes);
     const QueueRecord content{all.substr(0, info.kind), all.substr(info.kind)};
-    // The end of the machine may have left anything.
+    // After a crash of the machine, the file may contain anything.
     const auto items = otlp::check_accepted(signal, content.encoded);
     if (!items) return false;
     const size_t joined = std::min<size_t>(info.counts[record_joined_count], *items);

@@ -35,13 +35,13 @@ class BatchFile {
   Safety safety() const { return safety_; }
   // Raises the safety of this batch.
   void keep_from_power_loss();
-  // All messages together, which are one; valid until the next call of add() or start().
+  // Returns all added messages as one message, valid until the next add() or start().
   std::string_view bytes() const { return {telemetry_, size_}; }
   size_t items() const { return items_; }
   queue::RecordInfo info() const;
   size_t capacity() { return batch_.bytes().size(); }
   std::atomic<uint64_t>& announcement() { return batch_.announcement(); }
-  // What is in it is in the log, or sent: the next process doesn't need it. The bytes stay.
+  // Marks the content as stored in the log or sent, so the next process skips it. The bytes stay.
   void settle();
   bool is_settled() const { return requests_ == 0; }
   void remove() { batch_.remove(); }
@@ -58,7 +58,7 @@ class BatchFile {
   queue::OpenBatch batch_;
   Safety safety_ = Safety::from_kill;
   bool is_safe_ = false;
-  const char* telemetry_ = nullptr;  // In the memory of the batch.
+  const char* telemetry_ = nullptr;  // Points into the batch's memory.
   size_t client_bytes_ = 0;
   size_t size_ = 0;
   size_t items_ = 0;
@@ -91,7 +91,7 @@ class BatchFiles : public std::enable_shared_from_this<BatchFiles> {
 // Returns what makes records of the batches that an earlier process has left open.
 queue::FinishBatch finish_batch_file(otlp::Signal signal);
 
-// The memory of a file in the form in which batches pass it on: as an owner, without a text.
+// Returns an empty string that keeps the file alive, as the form in which batches own memory.
 std::shared_ptr<std::string> memory_of(std::shared_ptr<BatchFile> file);
 // Tells whether the memory that comes with a batch is that of its bytes, so that others may share
 // it. Components in between may have put bytes of their own in the place of the source's.

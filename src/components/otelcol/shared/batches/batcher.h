@@ -18,7 +18,7 @@ class MemoryBudget;
 
 namespace alloy::otelcol {
 
-// Not thread-safe.
+// The class isn't thread-safe.
 class Batcher {
  public:
   struct Options {
@@ -60,8 +60,8 @@ class Batcher {
   struct Open {
     std::shared_ptr<BatchFile> file;
     SteadyTime opened_at;
-    std::vector<DeliveryPointer> unsafe;   // They wait until the batch is safe.
-    std::vector<DeliveryPointer> waiting;  // They wait until it is sent.
+    std::vector<DeliveryPointer> unsafe;   // Deliveries held until the batch is safe.
+    std::vector<DeliveryPointer> waiting;  // Deliveries held until the batch is sent.
   };
   using OpenBatches = std::map<std::string, Open, std::less<>>;  // The key is the client.
 

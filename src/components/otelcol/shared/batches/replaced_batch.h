@@ -20,7 +20,7 @@ void prefer_halves(otlp::RequestBudget& budget);
 // Frees the bytes of a large batch that nobody else needs (see Offer::Terms::spare).
 void free_if_spare(const otlp::Batch& batch);
 
-// It is an offer, so it must not live across a co_await.
+// This object holds an Offer, so it must not live across a co_await.
 class ReplacedBatch {
  public:
   // The result has the same items as `former`, which may be left without bytes.
@@ -38,7 +38,7 @@ class ReplacedBatch {
     return made;
   }
 
-  mutable otlp::Batch batch_;  // The next processor may free its bytes.
+  mutable otlp::Batch batch_;  // The next processor may free the batch's bytes.
   const Offer offer_;
 };
 

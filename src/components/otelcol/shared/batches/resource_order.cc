@@ -29,7 +29,7 @@ struct ResourceBytesHash {
 };
 
 struct Piece {
-  size_t resource;  // Numbered by their first occurrence.
+  size_t resource;  // Resources are numbered by first occurrence.
   std::string_view bytes;
 };
 
@@ -46,10 +46,10 @@ net::Pieces with_resources_together(std::string_view encoded) {
   }
   if (fields.is_broken() || std::ranges::is_sorted(pieces, {}, &Piece::resource)) return encoded;
   std::ranges::sort(pieces, {}, [](const Piece& piece) {
-    return std::pair(piece.resource, piece.bytes.data());  // The address keeps them in order.
+    return std::pair(piece.resource, piece.bytes.data());  // The address keeps the sort stable.
   });
   net::Pieces ordered;
-  std::string_view run;  // Pieces that follow one another already.
+  std::string_view run;  // A run of pieces that are adjacent in memory.
   for (const auto& [resource, bytes] : pieces) {
     if (run.data() + run.size() == bytes.data()) {
       run = {run.data(), run.size() + bytes.size()};

@@ -16,14 +16,14 @@ namespace alloy::otelcol {
 struct BulkDocument {
   std::string index;
   std::string json;
-  std::string id = {};       // If it is empty, the server chooses one.
+  std::string id = {};       // If empty, the server chooses the id.
   std::string problem = {};  // Says why there is no document for the item.
   bool is_item = true;       // A further document of an item doesn't count as one.
 
   size_t bytes() const { return index.size() + json.size() + id.size() + problem.size(); }
 };
 
-// Has what stands around an item. The batch owns all of it.
+// The resource and scope of an item. The batch owns all members.
 struct ItemOrigin {
   const otlp::Resource& resource;
   std::string_view resource_schema_url;
@@ -39,7 +39,7 @@ struct ItemOrigin {
 class DocumentMapping {
  public:
   virtual ~DocumentMapping() = default;
-  // They return false when the budget is exceeded.
+  // Both overloads return false when the budget is exceeded.
   virtual bool add(const ItemOrigin& origin, const otlp::LogRecord& record,
                    OutputList<BulkDocument>& documents) const = 0;
   virtual bool add(const ItemOrigin& origin, const otlp::Span& span,
@@ -48,7 +48,7 @@ class DocumentMapping {
 
 struct BulkOptions {
   HttpClientArguments client;
-  std::vector<std::string> other_endpoints = {};  // They take turns with that of the client.
+  std::vector<std::string> other_endpoints = {};  // Used in turn with the client's endpoint.
   std::string action = "create";
   std::string pipeline = {};
   std::shared_ptr<const DocumentMapping> mapping;

@@ -30,7 +30,7 @@ class DocumentWriter {
   // Writes the members of that object into the open one.
   void members(std::span<const otlp::KeyValue> attributes);
 
-  // These leave out what is empty or 0.
+  // These functions omit values that are empty or 0.
   void optional_text(std::string_view name, std::string_view text);
   void optional_number(std::string_view name, uint64_t number);
   void optional_attributes(std::string_view name, std::span<const otlp::KeyValue> attributes);
@@ -44,14 +44,14 @@ class DocumentWriter {
 
   const Bytes bytes_;
   std::string out_ = "{";
-  std::string closings_ = "}";  // They belong to the objects and lists that are open.
+  std::string closings_ = "}";  // The closing brackets of the open objects and lists.
 };
 
 // Returns the id of a trace or span in hexadecimal digits, or an empty text if it is all zeros.
 std::string id_text(std::string_view id);
 // Formats as RFC 3339 with nine decimals.
 std::string time_text(uint64_t unix_nanoseconds);
-// These return the names that the Collector has for them: "Server", "Error".
+// These return the Collector's names for span kinds and status codes: "Server", "Error".
 std::string_view span_kind_name(uint32_t kind);
 std::string_view status_code_name(uint32_t code);
 

@@ -1,5 +1,5 @@
-// The two ways in which an exporter may send. There is none for a format of its own without a
-// budget.
+// The two kinds of sender that an exporter may use. A sender for a format other than OTLP always
+// has an output budget.
 #pragma once
 
 #include <memory>

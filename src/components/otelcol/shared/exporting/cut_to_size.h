@@ -1,4 +1,4 @@
-// For services that take requests only up to a size.
+// Splits OTLP requests for services that limit the size of a request.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace alloy::otelcol {
 
-// Messages of at most so many bytes, in order; one item that is larger stays as it is.
+// Splits a message into parts of at most `bytes_max`, in order. A larger single item stays whole.
 std::vector<otlp::Part> cut_to_size(otlp::Signal signal, std::string_view encoded,
                                     size_t bytes_max);
 

@@ -1,5 +1,5 @@
 // The base of otelcol exporters: takes telemetry, queues it and sends it again until the backend
-// has it. An exporter of its own is its arguments and a BoundedSender.
+// has it. A concrete exporter supplies its arguments and a BoundedSender.
 #pragma once
 
 #include <array>
@@ -22,9 +22,8 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
                             public otlp::ReadsClient,
                             public LeadsToDestinations {
  public:
-  // `type` is what Grafana Alloy calls this kind of exporter in its metrics: "otlp_grpc". A
-  // component with several inputs gives them the same `outages`, and each a `part`, which is a
-  // folder within its own.
+  // `type` is the exporter's name in Grafana Alloy's metrics, such as "otlp_grpc". Several inputs
+  // of one component share `outages`, and each has a `part`: a subfolder of the component's folder.
   ExporterInput(const Options& options, std::string_view type,
                 std::shared_ptr<outgoing::Outages> outages = nullptr, const std::string& part = {});
 
@@ -35,13 +34,13 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
   const std::shared_ptr<outgoing::Outages>& outages() const { return outages_; }
 
   ExporterMetrics& metrics() { return metrics_; }
-  // In these two, the destination gets the component's name.
+  // announce() and configure() add the component's name to the destination.
   void announce(outgoing::DestinationIdentity next) const;
   void configure(SignalQueue::Settings settings);
   void await_backlog_of(const std::string& processor_id, otlp::Signal signal) {
     queues_[static_cast<size_t>(signal)]->await_backlog_of(processor_id);
   }
-  // Refuses all others from now on, and has no metrics of their queues; at first all are taken.
+  // Refuses all other signals and removes their queue metrics. By default, all signals are taken.
   void take_only(std::initializer_list<otlp::Signal> signals);
   Task<> run(StopToken stop);
   // Tells whether everything has been sent.
@@ -53,7 +52,7 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
  private:
   Result<> take(const otlp::Batch& batch) override;
 
-  std::atomic<bool> is_configured_ = false;  // Nothing is taken before that.
+  std::atomic<bool> is_configured_ = false;  // Until then, batches are refused.
   const std::string id_;
   AnyExecutor executor_;
   std::shared_ptr<outgoing::Outages> outages_;

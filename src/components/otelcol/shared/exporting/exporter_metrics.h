@@ -21,7 +21,7 @@ class ExporterMetrics final : public SendingObserver {
   ExporterMetrics(MetricRegistry& registry, std::string exporter);
 
   // Telemetry passes several exporters inside a load balancer, but is in its flow counters only
-  // once. What the backends send and lose is counted in series that stay when a backend goes.
+  // once. The series for sent and lost items survive the removal of a backend.
   enum class Role : unsigned char { alone, balancer, backend, removed_backend };
   void set_role(Role role) { role_ = role; }
 
@@ -32,7 +32,7 @@ class ExporterMetrics final : public SendingObserver {
   void forget();
   // Removes what watch_queue() added for a signal that the exporter doesn't support.
   void forget_queue(otlp::Signal signal);
-  // For exporters without a queue, which have nothing on its way between two batches.
+  // Sets up the metrics of an exporter without a queue, which holds no items between batches.
   void watch_without_queue();
 
   void accepted(otlp::Signal signal, size_t items) override;
@@ -56,7 +56,7 @@ class ExporterMetrics final : public SendingObserver {
   std::atomic<Role> role_ = Role::alone;
   Mutex mutex_;  // Is held while the series of a server are used, because they may be removed.
   std::array<MetricLabels, otlp::signal_count> servers_ GUARDED_BY(mutex_);
-  // The names and labels of these series.
+  // The names and labels of the series that belong to each signal's server.
   std::array<std::set<std::pair<std::string, MetricLabels>>, otlp::signal_count> of_server_
       GUARDED_BY(mutex_);
 };

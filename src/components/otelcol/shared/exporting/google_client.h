@@ -13,14 +13,14 @@
 namespace alloy::otelcol {
 
 struct GoogleClientOptions {
-  std::string endpoint;    // "pubsub.googleapis.com:443"
-  bool is_plain = false;   // Without TLS and credentials, as emulators want it.
-  std::string user_agent;  // "{{version}}" in it becomes that of this program.
+  std::string endpoint;    // For example, "pubsub.googleapis.com:443".
+  bool is_plain = false;   // Emulators need calls without TLS and credentials.
+  std::string user_agent;  // "{{version}}" is replaced by this program's version.
   std::string scope = "https://www.googleapis.com/auth/cloud-platform";
-  // A service account to speak for, if the credentials may.
+  // The service account to impersonate, if the credentials permit that.
   std::string impersonated = {};
   std::vector<std::string> delegates = {};
-  std::string quota_project = {};  // Whose quota is used; empty: that of the credentials.
+  std::string quota_project = {};  // If empty, the credentials' quota is used.
   net::grpc::Compression compression = net::grpc::Compression::none;
   size_t message_bytes_max = 4 << 20;  // The limit for responses.
   net::grpc::ClientKeepalive keepalive = {};
@@ -31,7 +31,7 @@ class GoogleClient {
   static Result<std::shared_ptr<GoogleClient>> create(GoogleClientOptions options,
                                                       const Options& component);
 
-  // From any strand. A failure to get credentials is a status, too.
+  // May be called from any strand. A failure to get credentials is returned as a gRPC status.
   Task<net::grpc::Response> call(std::string method, std::string_view message, Duration timeout,
                                  StopToken stop);
   // Returns the metadata for streaming calls. Fails without credentials.
@@ -40,12 +40,12 @@ class GoogleClient {
 
  private:
   std::shared_ptr<net::grpc::Client> client_;
-  std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null: none are needed.
+  std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null if no credentials are needed.
   std::string quota_project_;
 };
 
-// The project of the credentials: as GOOGLE_CLOUD_PROJECT says, the file that
-// GOOGLE_APPLICATION_CREDENTIALS names, or the machine if it is Google's.
+// Finds the Google Cloud project in GOOGLE_CLOUD_PROJECT, in the file that
+// GOOGLE_APPLICATION_CREDENTIALS names, or by asking the machine if it runs at Google.
 Task<Result<std::string>> find_google_project(std::shared_ptr<clouds::CloudContext> cloud_context,
                                               StopToken stop);
 

@@ -15,7 +15,7 @@ constexpr std::array<std::string_view, otlp::signal_count> export_methods = {
     "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export",
     "/opentelemetry.proto.collector.logs.v1.LogsService/Export"};
 
-// gRPC's metadata has no capitals.
+// The keys of gRPC metadata must be in lower case.
 net::Headers in_lower_case(const net::Headers& headers) {
   net::Headers lowered;
   for (const net::Header& header : headers) lowered.add(ascii::lower(header.name), header.value);

@@ -19,7 +19,7 @@ struct GrpcSenderOptions {
   std::string_view method = {};
 };
 
-// `component` is whose client this is. Fails for settings that no client can have.
+// `component` is the owner of the gRPC client. Fails if the client settings are invalid.
 Result<std::shared_ptr<RequestSender>> make_grpc_sender(const GrpcSenderOptions& options,
                                                         const Options& component);
 

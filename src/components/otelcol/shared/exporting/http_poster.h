@@ -57,7 +57,7 @@ class HttpPoster {
     std::string url;
     net::Pieces body;
     std::string content_type;
-    const otlp::ClientContext* client = nullptr;  // Whose data it is; null: unknown.
+    const otlp::ClientContext* client = nullptr;  // The data's sender; null if unknown.
     size_t further_receipt_bytes = 0;             // See net::Request::expect_receipt().
   };
   Task<Result<net::Response>> send(Post post, StopToken stop);

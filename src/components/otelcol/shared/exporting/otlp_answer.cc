@@ -31,7 +31,7 @@ std::optional<Refusal> judge_rejected(const ExportRequest& request, std::string_
   return dropped > 0 && dropped >= request.items ? std::optional(own.why) : std::nullopt;
 }
 
-// gRPC has no code for this. These are the words of its libraries, and of a proxy's 413.
+// gRPC has no code for "too large", so this matches its libraries' messages and a proxy's 413.
 bool says_too_large(const net::grpc::Status& status) {
   const std::string& text = status.message;
   if (status.code == StatusCode::unknown)
@@ -113,7 +113,7 @@ StatusCode code_of_status(int status) {
     case 429:
       return StatusCode::resource_exhausted;
     default:
-      // With those from 520 on, Cloudflare says that it can't reach the backend.
+      // Cloudflare uses the statuses from 520 on when it can't reach the backend.
       const bool is_away =
           (status >= 502 && status <= 504) || (status >= 520 && status <= 527) || status == 530;
       return is_away ? StatusCode::unavailable : StatusCode::unknown;
@@ -128,7 +128,7 @@ Refusal refusal_of(const net::Response& response, std::string_view url, WallTime
                   .is_permanent = outgoing::answer_for_status(response.status).verdict ==
                                   outgoing::Answer::Verdict::refused,
                   .is_too_large = response.status == 413};
-  // A google.rpc.Status, if the backend has something to say.
+  // The body is a google.rpc.Status if the backend gives details.
   if (response.headers.get("Content-Type").starts_with("application/x-protobuf")) {
     for (ProtobufReader fields(response.body); fields.next();) {
       if (fields.field() == 2) refusal.message += fmt::format(", Message={}", fields.bytes());

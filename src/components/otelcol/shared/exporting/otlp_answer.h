@@ -13,17 +13,17 @@
 
 namespace alloy::otelcol {
 
-// Counts the items that an ExportResponse rejects as left out. Returns a refusal if these are all.
+// Counts the items that an ExportResponse rejects. Returns a refusal if it rejects all of them.
 std::optional<Refusal> judge_partial_success(const ExportRequest& request,
                                              std::string_view response, const Logger& logger);
-// The same for an answer over HTTP, in protobuf or JSON.
+// Counts the items that an HTTP response in protobuf or JSON rejects, like the overload above.
 std::optional<Refusal> judge_partial_success(const ExportRequest& request,
                                              const net::Response& response, const Logger& logger);
 
 // Returns the reason of a failed call. It is only permanent if it is about the data.
 Refusal refusal_of(const net::grpc::Status& status);
 
-// The same for an answer over HTTP whose status is no success.
+// Returns the refusal for an HTTP response with an error status.
 Refusal refusal_of(const net::Response& response, std::string_view url, WallTime now);
 // Returns the code that OTLP has for a status of HTTP.
 StatusCode code_of_status(int status);

@@ -1,4 +1,4 @@
-// Limits what an exporter makes of telemetry. A text that was sent once may be repeated with every
+// Limits the size of an exporter's output. A text that was received once may be repeated with every
 // item, event, bucket or member of a map, so only the output itself tells how large it is.
 //
 //   OutputList<Event> events(budget);
@@ -17,7 +17,7 @@
 
 namespace alloy::otelcol {
 
-// Tests add smaller ones to the services of a component.
+// Tests override these limits by adding smaller ones to a component's services.
 struct OutputLimits {
   // Senders need several times this much for a piece: the text, the request and its compressed
   // form.
@@ -27,12 +27,12 @@ struct OutputLimits {
   static constexpr size_t point_bytes_max = 16 << 20;
   static constexpr size_t page_bytes_max = 1024 << 20;
 
-  size_t piece_bytes = piece_bytes_max;        // What is made and sent at once.
-  size_t resource_bytes = resource_bytes_max;  // All pieces of one resource.
-  size_t request_bytes = request_bytes_max;    // All pieces of one request.
-  size_t point_bytes = point_bytes_max;        // The lines of one data point on a served page.
+  size_t piece_bytes = piece_bytes_max;        // Limits the output that is sent at once.
+  size_t resource_bytes = resource_bytes_max;  // Limits all pieces of one resource.
+  size_t request_bytes = request_bytes_max;    // Limits all pieces of one request.
+  size_t point_bytes = point_bytes_max;        // Limits one point's lines on a served page.
   size_t page_bytes = page_bytes_max;
-  // What a batch may become in an exporter that passes it on in memory.
+  // The size to which a batch may grow in an exporter that passes it on in memory.
   size_t converted_bytes = otlp::RequestBudget::bytes_base;
 
   static OutputLimits of(const Services& services) {
@@ -40,7 +40,7 @@ struct OutputLimits {
     return own == nullptr ? OutputLimits() : *own;
   }
 
-  // What can't be cut may also grow as much as real telemetry does.
+  // Returns the limit for output that can't be split. It allows for the growth of real telemetry.
   size_t bytes_for_whole(size_t encoded_bytes) const {
     return piece_bytes + encoded_bytes * otlp::RequestBudget::growth_max;
   }
@@ -52,8 +52,8 @@ struct OutputLimits {
   }
 };
 
-// The room for one piece. Once it is exceeded, whatever has been made is thrown away, so a writer
-// only has to stop soon. What it keeps or copies on the way counts too.
+// The memory budget for one piece of output. Once it is exceeded, all output is discarded, so a
+// writer only has to stop soon. The writer's temporary copies count too.
 class OutputBudget {
  public:
   explicit OutputBudget(size_t bytes_max) : bytes_max_(bytes_max) {}

@@ -15,7 +15,8 @@ std::string format_partition(const std::string& format, const TimeZone& zone, Wa
   const std::string zone_name(period.abbreviation);
   parts.tm_gmtoff = period.offset;
   parts.tm_zone = zone_name.c_str();
-  // A blank at the end tells an empty text from one that had no room.
+  // strftime returns 0 both for an empty result and a full buffer. A trailing blank tells them
+  // apart.
   const std::string with_end = format + " ";
   std::string text(format.size() + 64, '\0');
   size_t size = 0;

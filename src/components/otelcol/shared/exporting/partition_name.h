@@ -8,7 +8,7 @@
 
 namespace alloy::otelcol {
 
-// "year=2026/month=01", by the directives of strftime (timefmt).
+// Formats the time with strftime directives (timefmt), giving a name like "year=2026/month=01".
 std::string format_partition(const std::string& format, const TimeZone& zone, WallTime time);
 
 }  // namespace alloy::otelcol

@@ -35,8 +35,8 @@ size_t bytes_for_item(const OutputLimits& limits, size_t encoded_bytes) {
   return std::max(share, limits.piece_bytes);
 }
 
-// This also ends a writer that forgets its budget. The others make a whole text before they charge
-// for it, and a text doubles its memory to grow.
+// The memory ceiling also stops a writer that ignores its budget. It leaves room because writers
+// build a whole string before charging for it, and a growing string doubles its memory.
 uint64_t ceiling_for(size_t bytes_max) {
   constexpr uint64_t decoding_bytes = 16 << 20;
   const uint64_t share = bytes_of_share({.parts = 2, .bytes_max = 512 << 20});
@@ -46,9 +46,9 @@ uint64_t ceiling_for(size_t bytes_max) {
 }  // namespace
 
 struct PiecewiseSender::Written {
-  Sending sending = {};  // It is invalid if the piece doesn't fit.
+  Sending sending = {};  // The task is invalid if the piece doesn't fit.
   size_t bytes = 0;
-  std::shared_ptr<void> share = nullptr;  // The piece counts as under way while this lives.
+  std::shared_ptr<void> share = nullptr;  // While held, the piece counts as in flight.
 };
 
 // Keeps the rest of a request from one attempt to the next, also across a reload.
@@ -59,10 +59,10 @@ struct PiecewiseSender::Cutting {
     bool is_part_of_resource = false;
   };
 
-  bool is_whole = true;                                 // Otherwise, it didn't fit.
-  std::vector<Piece> open = {};                         // The next one is the last.
-  std::shared_ptr<PieceWriter> first_writer = nullptr;  // That of the present piece.
-  // These say how much has been made so far.
+  bool is_whole = true;                                 // False if the request had to be cut.
+  std::vector<Piece> open = {};                         // A stack of the unsent pieces.
+  std::shared_ptr<PieceWriter> first_writer = nullptr;  // The writer that began this piece.
+  // The bytes written so far for the current resource and for the whole request.
   size_t resource_bytes = 0;
   size_t request_bytes = 0;
 
@@ -99,15 +99,15 @@ struct PiecewiseSender::Cutting {
   }
 };
 
-// A piece that isn't written at all has the bytes that it would take at least.
+// For a piece that isn't written at all, the result's `bytes` is a lower bound of its size.
 Task<PiecewiseSender::Written> PiecewiseSender::write(ExportRequest piece, Cutting* cutting,
                                                       StopToken stop) {
   if (*piece.parts_sent == 0 || !cutting->first_writer) cutting->first_writer = writer_;
   piece.first_writer = cutting->first_writer.get();
-  // Pieces are smaller under a limit of memory, which one for each consumer would still exceed.
+  // A memory limit makes pieces smaller, but one piece per consumer would still exceed it.
   const bool is_limited = limits_.piece_bytes < OutputLimits::piece_bytes_max;
   const size_t under_way_max = is_limited ? limits_.piece_bytes / 2 : 2 * limits_.piece_bytes;
-  // There, a piece that is being written keeps the others waiting too.
+  // Under a memory limit, a piece that is still being written also makes the others wait.
   const size_t claimed = is_limited ? limits_.piece_bytes : 0;
   for (size_t seen = bytes_under_way_;; seen = bytes_under_way_) {
     if (stop.stop_requested()) co_return Written{cancelled()};

@@ -10,7 +10,7 @@
 
 namespace alloy::otelcol {
 
-// Its result is nothing if the backend took the piece.
+// A task that sends a piece. It returns nothing if the backend took the piece.
 using Sending = Task<std::optional<Refusal>>;
 
 class PieceWriter {
@@ -29,9 +29,9 @@ class PieceWriter {
   virtual otlp::ClientKeys client_keys() const { return {}; }
 
  protected:
-  // A reload may come between the parts of a piece, and these are only counted. So a writer whose
-  // arguments decide about the parts makes them with those of the result, which is the writer that
-  // has sent the first of them. It sends them with its own address and credentials.
+  // Returns the writer that sent the piece's first part. Sent parts are only counted, and a reload
+  // may come between them. So a writer whose arguments affect the parts must build them with the
+  // first writer's arguments, and send them with its own address and credentials.
   template <class Writer>
   static Writer& first_writer(const ExportRequest& piece, Writer& self) {
     auto* const first = dynamic_cast<Writer*>(piece.first_writer);

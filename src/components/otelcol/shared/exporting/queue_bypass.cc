@@ -7,7 +7,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// In bytes, all items are taken to be of the same size.
+// For a size limit in bytes, all items are assumed to be equally large.
 size_t bypassing_items_max(const otlp::Batch& batch, const SendingQueueArguments& queue) {
   if (!queue.batch || queue.batch->max_size == 0) return batch.items;
   const auto size_max = static_cast<size_t>(queue.batch->max_size);
@@ -40,7 +40,7 @@ std::vector<BypassingPart> cut_for_bypass(const otlp::Batch& batch,
   const size_t items_max = bypassing_items_max(batch, settings.queue);
   const std::vector<otlp::Batch> parts = cut_bypassing(batch, items_max);
   if (parts.size() == 1 && settings.outputs.size() == 1) return {{0, batch}};
-  // The number of a part only means the same as last time if none of this has changed.
+  // Part numbers from the last attempt only hold if the queue, size, content and outputs are equal.
   std::string layout =
       fmt::format("{} {} {}", queue, items_max, std::hash<std::string_view>()(batch.encoded));
   for (const SignalQueue::Output& output : settings.outputs) layout += " " + output.name;

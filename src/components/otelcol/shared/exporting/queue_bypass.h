@@ -11,7 +11,7 @@ namespace alloy::otelcol {
 bool bypasses_queues(const otlp::Batch& batch);
 
 struct BypassingPart {
-  size_t output = 0;  // The index in the settings.
+  size_t output = 0;  // The index into the settings' outputs.
   otlp::Batch batch;
 };
 // Cuts the batch to the maximum size, but joins it with no other. If it comes again after a

@@ -8,10 +8,10 @@
 
 namespace alloy::otelcol {
 
-// The meaning of the counts in these records.
+// The indices of the counts in a queue record's header.
 inline constexpr size_t record_items_count = 0;
 inline constexpr size_t record_bytes_count = 1;
-inline constexpr size_t record_joined_count = 2;  // The requests in it besides the first.
+inline constexpr size_t record_joined_count = 2;  // The number of requests besides the first.
 // This count is 1 if an earlier record has counted the request.
 inline constexpr size_t record_further_count = 3;
 

@@ -10,7 +10,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// While the disk refuses data, this much is kept in memory, and more is refused.
+// While the disk refuses writes, this many bytes are kept in memory. Further data is refused.
 constexpr uint64_t queue_memory_bytes_max = uint64_t{32} << 20;
 // The rest of a record is for the sender's identity.
 constexpr size_t telemetry_bytes_max = queue::record_payload_bytes_max - (size_t{4} << 20);

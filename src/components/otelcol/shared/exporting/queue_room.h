@@ -1,5 +1,5 @@
-// The limits of a sending queue that only OTLP has: its configured size, the memory that stands in
-// for a disk that refuses, and the size of a record. Beyond them, senders are refused.
+// The limits of a sending queue that only OTLP has: its configured size, the memory used while the
+// disk refuses writes, and the size of a record. Data beyond them is refused.
 #pragma once
 
 #include <optional>
@@ -19,12 +19,12 @@ std::optional<otlp::PieceLimits> cut_for_queue(const otlp::Batch& batch,
 // Fails (invalid) if a part that can't be cut any further is too large for a record.
 Result<> check_record_sizes(const otlp::Batch& batch, const MemoryBudget* memory);
 
-// Returns the same with the number of requests in place of that of records.
+// Returns the statistics with the number of requests in place of the number of records.
 queue::ReaderStats in_requests(queue::ReaderStats waiting);
 // Returns the size of what waits, in the unit of `queue_size`.
 uint64_t queue_size_of(const SendingQueueArguments& queue, const queue::ReaderStats& waiting);
 
-// These fail (full) and name the limit. An empty queue takes a request of any size.
+// These checks fail with kind `full` and name the limit. An empty queue takes any request.
 Result<> check_size(const SendingQueueArguments& queue, const queue::ReaderStats& waiting,
                     const otlp::Batch& batch);
 Result<> check_memory(const queue::Log& log, size_t bytes);

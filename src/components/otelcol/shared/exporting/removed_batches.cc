@@ -78,7 +78,7 @@ bool take_over_removed_batches(const outgoing::QueueContext& context,
                                const std::string& key, QueueStore& store) {
   bool has_moved = false;
   for (const outgoing::QueuePlace& place : find_removed_batches(context, exporter, signal, key)) {
-    // A processor with a new label goes on by itself.
+    // A processor that was only renamed sends its backlog itself.
     if (context.stored->has_new_owner(place, key, outgoing::StoredData::Among::same_item)) continue;
     Result<uint64_t> items = 0;
     context.stored->if_unclaimed(place.own(), [&] {

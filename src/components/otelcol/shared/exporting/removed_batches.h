@@ -1,4 +1,4 @@
-// Lets an exporter go on with what waited for it in a batch processor that is gone.
+// Lets an exporter take over the backlog that a removed batch processor held for it.
 #pragma once
 
 #include "components/shared/outgoing/storage/durable_queue.h"
@@ -11,7 +11,7 @@ namespace alloy::otelcol {
 void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::string& key,
                     std::string_view output_name);
 
-// While this exists, what the thread passes on comes from the queue of this processor.
+// While this object exists, batches on this thread count as coming from the processor's queue.
 class PassingProcessor {
  public:
   explicit PassingProcessor(std::string_view id) { id_ = id; }

@@ -78,7 +78,7 @@ void itemize_record(otlp::Signal signal, const cost::Part& record, cost::Tally& 
   }
 }
 
-// On each level, the first field describes it and the second has its members.
+// In resources and scopes alike, field 1 is the description and field 2 lists the members.
 void itemize_resource(otlp::Signal signal, const cost::Part& resource, cost::Tally& tally) {
   const bool is_metrics = signal == otlp::Signal::metrics;
   const std::string_view attributes = bytes_at(resource.message, 1);

@@ -22,18 +22,18 @@ class PieceWriter;
 // lost.
 struct LeftOut {
   size_t items = 0;
-  Refusal why;             // The reason for the last of them.
+  Refusal why;             // Why the last items were left out.
   size_t taken_items = 0;  // Items that the backend has, even if it never gets the rest.
   bool has_refused_parts = false;
   bool has_taken_parts = false;
-  bool was_not_sent = false;  // Nothing was left for the backend.
+  bool was_not_sent = false;  // No item remained to be sent.
   bool is_dead_end = false;   // See outgoing::Answer.
-  // For backends that answer for all parts at once: the parts that they are done with. Others count
-  // them by `parts_sent`.
+  // The finished parts, for backends that answer for all parts at once. Senders for other backends
+  // count finished parts in `parts_sent`.
   std::vector<bool> done_parts;
-  size_t done_pieces = 0;  // For PiecewiseSender.
+  size_t done_pieces = 0;  // PiecewiseSender counts its finished pieces here.
 
-  // For items that the backend has no form for.
+  // Counts items that the backend's format can't represent.
   void add(size_t count, std::string problem) {
     if (count == 0) return;
     items += count;
@@ -53,20 +53,20 @@ struct ExportRequest {
   otlp::Signal signal;
   std::string_view encoded;  // A TracesData, MetricsData or LogsData message.
   size_t items = 0;
-  const otlp::ClientContext* client = nullptr;  // Null: unknown.
-  std::shared_ptr<std::string> memory;          // The memory of `encoded`, for who needs it longer.
+  const otlp::ClientContext* client = nullptr;  // Null if the client is unknown.
+  std::shared_ptr<std::string> memory;          // Owns `encoded`, for senders that keep it.
   // For senders that cut a request into several: how many of these the backend is done with. It is
   // kept from one attempt to the next, so that nothing is sent twice. Null: there is one attempt.
   size_t* parts_sent = nullptr;
-  LeftOut* left_out = nullptr;            // Kept likewise.
-  std::shared_ptr<void>* kept = nullptr;  // The same for whatever else a sender has to remember.
+  LeftOut* left_out = nullptr;            // Also kept between attempts.
+  std::shared_ptr<void>* kept = nullptr;  // Other state that a sender keeps between attempts.
   // The writer that has made the parts which `parts_sent` counts; see PieceWriter::first_writer().
   PieceWriter* first_writer = nullptr;
   // A sender that passes requests on in order calls this, if it is set, when the next may follow.
   std::function<void()> taken = nullptr;
-  Admit admit = Admit::within_size;  // Such a sender gives this to the queues behind it.
+  Admit admit = Admit::within_size;  // A forwarding sender gives this to the next queues.
 
-  // For a sender that passes the request on to components, as a batch whose source has stored it.
+  // Returns the request as a batch marked as stored, for senders that pass it on to components.
   otlp::Batch as_stored_batch() const {
     otlp::Batch batch{
         .signal = signal, .encoded = encoded, .items = items, .is_stored = true, .memory = memory};
@@ -94,31 +94,32 @@ struct ExportRequest {
 class RequestSender {
  public:
   virtual ~RequestSender() = default;
-  // Nothing if the backend took it. Called side by side; `request` is borrowed until it returns.
+  // Returns nothing on success. Calls may be concurrent; `request` is borrowed until the call ends.
   virtual Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) = 0;
-  // Returns what it uses of ExportRequest::client. Nothing else is stored or given to it.
+  // Returns the parts of ExportRequest::client that the sender uses. No others are stored or
+  // passed.
   virtual otlp::ClientKeys client_keys() const { return {}; }
 };
 
 // Functions that read the state of a queue.
 struct QueueReadings {
-  std::function<double()> size;  // In the unit of its capacity.
+  std::function<double()> size;  // The size has the same unit as the capacity.
   std::function<double()> capacity;
   std::function<double()> in_flight;
-  std::function<double()> items;  // They count once for each output that waits for them.
+  std::function<double()> items;  // Items count once for each output that waits for them.
 };
 
-// Hears what becomes of telemetry that is queued and sent. Called from any thread.
+// Observes the outcome of telemetry that is queued and sent. It is called from any thread.
 class SendingObserver {
  public:
   virtual ~SendingObserver() = default;
 
   virtual void accepted(otlp::Signal, size_t /*items*/) {}
-  // These two are called for each request that is made of what was accepted.
+  // show() and sending() are called for each request that is built from accepted telemetry.
   virtual void show(const otlp::Batch&) {}
   virtual void sending(otlp::Signal, size_t /*items*/, size_t /*bytes*/) {}
   virtual void sent(otlp::Signal, size_t /*items*/) {}
-  // Given up: these items are lost.
+  // Called when sending is given up, so that the items are lost.
   virtual void failed(otlp::Signal, size_t /*items*/, const Refusal&) {}
   // The queue has lost items; the reason is a word such as "queue_damaged".
   virtual void dropped(otlp::Signal signal, size_t items, std::string_view reason) {

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Duration load_poll = 20ms;
 
-// OTLP tells clients not to retry these, but they say nothing about the data.
+// OTLP tells clients not to retry these status codes, but they don't mean that the data is bad.
 bool is_about_tenant(StatusCode code) {
   using enum StatusCode;
   return code == unauthenticated || code == permission_denied || code == not_found ||
@@ -50,8 +50,8 @@ outgoing::Answer answer_for(Refusal refusal, const RequestTransport::Options& op
           .is_internal_error = is_server_error(code) && options.is_exporter};
 }
 
-// Senders bring tokens in attributes. A quote inside of a text is escaped, so it can't mislead
-// this.
+// Hides tokens that clients put in attributes. Quotes inside JSON strings are escaped, so they
+// can't mislead the search.
 std::string without_tokens(std::string_view json) {
   constexpr std::string_view before_value = R"(token","value":{"stringValue":")";
   std::string shown;
@@ -100,8 +100,8 @@ struct RequestTransport::Progress {
   size_t parts_sent = 0;
   LeftOut left_out;
   std::shared_ptr<void> kept;
-  Refusal refusal;                           // That of the last attempt.
-  std::weak_ptr<RequestSender> sender = {};  // The same.
+  Refusal refusal;                           // The last attempt's refusal.
+  std::weak_ptr<RequestSender> sender = {};  // The last attempt's sender.
 
   bool has_finished_parts() const { return parts_sent > 0 || left_out.done_pieces > 0; }
 };
@@ -135,7 +135,7 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   const auto client =
       client_of_record(options_.withholds ? content.client : otlp::without_withheld(content.client),
                        *withheld_from, options_.results);
-  // Such a record has come from a removed processor.
+  // A record that is withheld from this exporter has come from a removed processor.
   if (options_.is_exporter && client && contains(client->withheld_from, options_.destination))
     co_return outgoing::Answer{.verdict = Verdict::delivered, .was_not_sent = true};
   const size_t items =
@@ -226,7 +226,7 @@ std::vector<uint64_t> RequestTransport::order_keys(const queue::Record& record,
 
 std::vector<queue::Record> RequestTransport::halve(const queue::Record& record,
                                                    const std::shared_ptr<void>& progress) const {
-  // The halves begin anew, so the backend must not have any part yet.
+  // The halves are sent from the start, so the backend must not have any part of the request yet.
   const Progress before_any_attempt;
   const Progress& so_far =
       progress ? *static_cast<const Progress*>(progress.get()) : before_any_attempt;
@@ -248,7 +248,7 @@ void RequestTransport::on_refused(const queue::Record& record, const outgoing::A
   Refusal refusal = progress.refusal;
   if (answer.is_harmful)
     refusal = {.code = StatusCode::invalid_argument, .message = answer.error, .is_permanent = true};
-  refusal.is_too_large = false;  // Halving it once more further up wouldn't help.
+  refusal.is_too_large = false;  // Halving the batch again upstream wouldn't help.
   if (options_.results.refused(record, refusal)) return;
   // Backends that get a request in parts may have some of them.
   const size_t items = record.header.info.counts[record_items_count];

@@ -13,18 +13,19 @@ namespace alloy::otelcol {
 // Says who waits for the backend's answer to a record.
 enum class Waiter : unsigned char {
   nobody,
-  client,  // It decides for itself what to do about a refusal.
-  queue,   // It has the record on disk, and sends it again unless the data is refused.
-  // The same, but it has other backends, so there is only one attempt (Admit::unstored).
+  client,  // A client decides for itself what to do about a refusal.
+  queue,   // An upstream queue has the record on disk, and retries unless the data is refused.
+  // A failover connector also has the record on disk, but it has other backends, so there is only
+  // one attempt (Admit::unstored).
   failover,
 };
 
-// Hears of each record of a queue, for the sources that wait for it. From any thread.
+// Receives each record's outcome, for the sources that wait for it. Called from any thread.
 class RecordResults {
  public:
   virtual ~RecordResults() = default;
-  // Is called before each attempt, which is left out if this asks the sender to stop. Returns false
-  // while a load has changed where the outputs lead, and may not be through with that.
+  // Is called before each attempt, and may cancel it by asking the sender to stop. Returns false
+  // while a configuration load that has changed the destinations may still be under way.
   virtual bool follow_destinations() = 0;
   // Returns the outgoing::number_of() of all present destinations.
   virtual std::vector<uint64_t> destination_numbers() const = 0;
@@ -44,7 +45,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     SendingObserver& observer;
     RecordResults& results;
     Logger logger;
-    bool is_exporter = true;  // Otherwise, the next component gets all records in order.
+    bool is_exporter = true;  // If false, the next component gets all records in order.
     // The user wants sources to wait for the backend, so the limits of retries are meant for them.
     bool has_waiting_sources = false;
     bool withholds = false;  // The next components learn which destinations must not get a record.

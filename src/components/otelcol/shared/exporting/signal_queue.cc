@@ -37,7 +37,7 @@ outgoing::OutputIdentity with_names_of_inputs(outgoing::OutputIdentity destinati
 
 }  // namespace
 
-// Metrics read these without the queue's lock, which is held while others are counted.
+// Metrics read these gauges without the queue's lock, which is held while other metrics count.
 struct SignalQueue::Gauges {
   std::atomic<double> size = 0;
   std::atomic<double> capacity = 0;
@@ -125,7 +125,7 @@ void SignalQueue::configure(Settings settings) {
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
-  // Senders read this without the lock, and the former ones must have been stopped by then.
+  // Senders read the version without the lock, so the old senders must be stopped before it is set.
   destinations_version_ = version;
   std::exchange(reconfigured_, StopSource()).request_stop();
   admit_blocked();
@@ -173,7 +173,7 @@ bool SignalQueue::is_replacement(const Settings& settings) const {
   if (options_.replaced == nullptr) return false;
   if (context_.stored != nullptr && context_.stored->changes_pipeline(destinations_, next))
     return true;
-  // Further on, a destination that stays may get the undecided traces of a route that is removed.
+  // A remaining destination downstream may get the undecided traces of a removed route.
   return options_.signal == otlp::Signal::traces && settings.outputs.size() == outlets_.size() &&
          outgoing::changes_owner(gone_with_route(destinations_, next), next);
 }
@@ -215,7 +215,7 @@ void SignalQueue::succeed_removed_batches() {
   const MutexLock lock(mutex_);
   if (can_inherit() && take_over_removed_batches(context_, options_.place, options_.signal,
                                                  outlets_.front().key, *queue_.store())) {
-    // New records go to a new log, behind those that have come.
+    // New records go to a new log, so that they follow the records that were taken over.
     if (batcher_) batcher_->close_all();
     open_log();
   }
@@ -260,14 +260,15 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
     return context_.stored != nullptr && (context_.stored->has_other_owner(options_.place, key) ||
                                           context_.stored->has_former_owner(options_.place, key));
   };
-  // An open batch is part of the backlog of a backend that goes without a successor, or with its
-  // route. That also holds if the backend of another pipeline takes its place: a kill during this
-  // load would otherwise leave the batch to both backends.
+  // The open batch belongs to the backlog of a backend that is removed without a successor, or with
+  // its route. That also holds if another pipeline's backend replaces it: a kill during this load
+  // would otherwise leave the batch to both backends.
   if (batcher_ && batcher_->has_open() &&
       (count_backends(destinations_) < count_backends(former) ||
        !gone_with_route(former, destinations_).empty() ||
        (!queue_.keeps_destinations(outputs) && std::ranges::any_of(outputs, is_of_another)))) {
-    // The senders wait for open_log(), or one that ends could pass on what also stays its backlog.
+    // Senders pause until open_log(), or a removed one could send data that stays in its backlog
+    // too.
     for (const auto& outlet : outlets_) outlet.sender->hold();
     batcher_->close_all();
   }
@@ -299,7 +300,7 @@ void SignalQueue::open_log() {
   // The store may choose another log, and then this one takes no more records.
   const auto is_new = [log = log_](const auto& outlet) { return !log->has_reader(outlet.key); };
   const bool has_newcomer = log_ && std::ranges::any_of(outlets_, is_new);
-  // A newcomer only reads the open batch here. Its backlog may be younger than this log.
+  // A new output reads only the open batch from this log, since its own backlog may be newer.
   if (has_newcomer) queue_.store()->close_logs();
   if (has_newcomer || (log_ && queue_.has_undecided_backlog())) {
     for (const auto& outlet : outlets_) log_->add_reader(outlet.key);
@@ -385,7 +386,7 @@ queue::ReaderStats SignalQueue::measure() {
   return *shortest;
 }
 
-// This is no coroutine, so that requests can be sent from memory from the call on.
+// run() is no coroutine, so that requests can be sent from memory as soon as it is called.
 Task<> SignalQueue::run(StopToken stop) {
   follow_destinations();
   const MutexLock lock(mutex_);

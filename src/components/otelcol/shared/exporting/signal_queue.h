@@ -24,12 +24,12 @@ namespace alloy::otelcol {
 
 class Batcher;
 
-// From any thread.
+// All methods may be called from any thread.
 class SignalQueue final : private RecordResults {
  public:
   using Destinations = std::function<outgoing::OutputIdentity(otlp::Signal)>;
   struct Output {
-    std::string name;  // For messages. Earlier releases stored its position under this name.
+    std::string name;  // Appears in messages. Earlier releases stored the read position under it.
     std::shared_ptr<RequestSender> sender;
     Destinations destinations;
   };
@@ -37,27 +37,27 @@ class SignalQueue final : private RecordResults {
     SendingQueueArguments queue;
     RetryArguments retry;
     std::shared_ptr<RequestSender> sender;
-    std::string endpoint = "the backend";  // For messages.
+    std::string endpoint = "the backend";  // Appears in messages.
     outgoing::DestinationIdentity destination = {};
     // These resource attributes choose a place at the backend, such as a topic. Each place is a
     // tenant with requests of its own, so that one which is denied holds up no other.
     std::vector<std::string> place_attributes = {};
-    // A sender that passes requests on to other components has this instead.
+    // A sender that passes requests on to other components sets this instead of `destination`.
     Destinations destinations = nullptr;
-    // A queue in the middle of a pipeline has these instead of a sender. Each gets the requests in
-    // order and at its own pace, with this much of the sender's identity.
+    // A queue in the middle of a pipeline has outputs instead of a sender. Each gets the requests
+    // in order and at its own pace, with the parts of the client's identity in `client_keys`.
     std::vector<Output> outputs = {};
     otlp::ClientKeys client_keys = {};
   };
   struct Options {
     otlp::Signal signal;
-    outgoing::QueuePlace place;  // Its folder is made when the first batch comes.
+    outgoing::QueuePlace place;  // The folder is created with the first batch.
     outgoing::QueueContext context;
     SendingObserver& observer;
-    // Returns its folder in the storage that the settings name.
+    // Returns the queue's folder in the storage that the settings name.
     std::function<std::string(const StorageHandler&)> claim_folder = nullptr;
-    // A processor that holds data hears there that one tenant or account has replaced another.
-    // Nothing is sent until it has added what it holds, and has called follow_replacement().
+    // This event tells a processor with held data that the tenant or account has changed. Nothing
+    // is sent until the processor has queued that data and called follow_replacement().
     Event* replaced = nullptr;
   };
 
@@ -77,15 +77,16 @@ class SignalQueue final : private RecordResults {
   // parked, since it may be newer than the backlog that the processor leaves.
   void await_backlog_of(std::string processor_id);
   otlp::ClientKeys client_keys() const;
-  // Only for a queue with a sender.
+  // Returns the queue's destinations. It may only be called if the queue has a sender.
   outgoing::OutputIdentity destinations() const;
-  // Kind full if the queue has no room, and invalid if an item is too large for any queue.
+  // Fails with `full` if the queue has no room, and `invalid` if an item is too large for any
+  // queue.
   Result<> take(const otlp::Batch& batch);
   // Takes what a processor has made of data that was acknowledged long ago, whatever the limits
   // say. `client` is from otlp::encode_client().
   Result<> hold(std::shared_ptr<std::string> encoded, size_t items, std::string_view client);
-  // Tells whether a processor should stop making more, because no output takes it. With a client,
-  // it asks about that one's data. A tenant that is down holds up no other.
+  // Tells whether a processor should pause because no output takes its data. With a `client`, only
+  // that client's data counts, so a tenant that is down holds up no other.
   bool is_backed_up(Admit admit, std::optional<std::string_view> client);
   // Fails if the queue has its share of the disk, and the input's source can wait.
   Result<> check_disk(Delivery& input);
@@ -93,23 +94,23 @@ class SignalQueue final : private RecordResults {
   Task<> run(StopToken stop);
   // Tells whether everything has been sent.
   bool is_empty() const;
-  // Removes the folder with whatever is in it. Not while it runs.
+  // Removes the queue's folder with its contents. The queue must not be running.
   void discard();
 
  private:
-  struct Blocked {  // Waits for room, with block_on_overflow.
+  struct Blocked {  // A request that waits for room, with block_on_overflow.
     std::shared_ptr<std::string> encoded;
     otlp::Batch batch;
   };
   struct Awaited {  // The source of a record waits for its result.
     DeliveryPointer delivery;
     Waiter waiter = Waiter::client;
-    std::shared_ptr<queue::Log> log;  // Null if the record is in none.
-    size_t uncounted_items = 0;       // They count as taken in unless their source gets them back.
+    std::shared_ptr<queue::Log> log;  // Null if the record isn't in a log.
+    size_t uncounted_items = 0;       // Counted as accepted unless the source gets them back.
   };
   struct Gauges;
 
-  // These are in signal_queue_input.cc.
+  // The following methods are defined in signal_queue_input.cc.
   Result<> admit(const otlp::Batch& batch) REQUIRES(mutex_);
   Result<> check_room(const otlp::Batch& batch) REQUIRES(mutex_);
   void add_by_place(const otlp::Batch& batch, const std::string& client) REQUIRES(mutex_);
@@ -161,29 +162,29 @@ class SignalQueue final : private RecordResults {
   mutable Mutex mutex_;
   Settings settings_ GUARDED_BY(mutex_);
   std::vector<outgoing::DurableQueue::Outlet> outlets_ GUARDED_BY(mutex_);
-  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);  // Those of all outlets.
-  // These three are null until there is something to store.
+  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);  // The union over all outlets.
+  // The log, its writer and the batcher are null until there is something to store.
   std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
   std::shared_ptr<outgoing::WriteBehind> write_behind_ GUARDED_BY(mutex_);
   std::unique_ptr<Batcher> batcher_ GUARDED_BY(mutex_);
-  bool is_synced_ GUARDED_BY(mutex_) = false;            // As the batcher knows it.
+  bool is_synced_ GUARDED_BY(mutex_) = false;            // The batcher's sync setting.
   std::vector<std::string> leaving_ GUARDED_BY(mutex_);  // See await_backlog_of().
   std::deque<Blocked> blocked_ GUARDED_BY(mutex_);
   size_t blocked_bytes_ GUARDED_BY(mutex_) = 0;
-  // The key is the log and the sequence.
+  // The key is the log and the record's sequence number.
   std::map<std::pair<const queue::Log*, uint64_t>, Awaited> awaited_ GUARDED_BY(mutex_);
-  uint64_t unqueued_ GUARDED_BY(mutex_) = 0;  // So many were sent without the log.
+  uint64_t unqueued_ GUARDED_BY(mutex_) = 0;  // Counts requests that bypassed the log.
   StopSource log_ended_ GUARDED_BY(mutex_);   // Stops the task of `write_behind_`.
   StopSource reconfigured_ GUARDED_BY(mutex_);
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
   enum class Replacement : unsigned char { none, announced, allowed };
   Replacement replacement_ GUARDED_BY(mutex_) = Replacement::none;
-  bool has_backlog_ GUARDED_BY(mutex_) = false;    // It has not been empty since a failure.
-  bool holds_tenants_ GUARDED_BY(mutex_) = false;  // hold() has had a client.
+  bool has_backlog_ GUARDED_BY(mutex_) = false;    // Never empty since a failed attempt.
+  bool holds_tenants_ GUARDED_BY(mutex_) = false;  // hold() was called with a client.
   bool has_new_input_ GUARDED_BY(mutex_) = false;  // A client was let in since the last hold().
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   bool has_ended_ GUARDED_BY(mutex_) = false;  // The folder may have another owner by now.
-  bool was_used_ GUARDED_BY(mutex_) = false;   // Since the last call of tidy().
+  bool was_used_ GUARDED_BY(mutex_) = false;   // Used since the last call of tidy().
 };
 
 }  // namespace alloy::otelcol

@@ -20,14 +20,14 @@ namespace {
 
 using Source = outgoing::DurableQueue::Source;
 
-// Senders that would wait with more data than this are refused, whatever the settings say.
+// Once blocked requests hold this many bytes, further ones are refused, whatever the settings say.
 constexpr size_t blocked_bytes_max = size_t{64} << 20;
 // A processor that holds data stops making more when so much waits for each of its outputs.
 constexpr uint64_t held_bytes_max = uint64_t{256} << 20;
 // Requests that bypass the queue wait in memory. They may be far larger than what was pushed, and
 // stay when their clients leave.
 constexpr uint64_t unqueued_bytes_max = uint64_t{512} << 20;
-// The numbers of requests that are in no log begin here.
+// Requests that aren't in a log get sequence numbers from this value on.
 constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
 Refusal stop_refusal() { return {.message = "the exporter has stopped"}; }
@@ -41,15 +41,15 @@ bool is_backlog(const outgoing::Sender& sender, const queue::Log& log) {
   return sender.is_failing() || sender.queued().records_pending > log.stats().records_appended;
 }
 
-// A source that follows the branches of a delivery does so for its next attempt.
+// A source that tracks which branches of a delivery failed will retry, just as a queue does.
 Waiter waiter_for(const otlp::Batch& batch) {
   if (bypasses_queues(batch)) return Waiter::failover;
   return is_from_store(batch) || batch.delivery->follows_branches() ? Waiter::queue
                                                                     : Waiter::client;
 }
 
-// Adds a place to a result of otlp::encode_client(), in a field that decode_client() passes over.
-// The usual place gets one too, or check_room() would take its outage for that of the whole client.
+// Adds a place at the backend (a topic, say) to an encoded client, in a field that decode_client()
+// skips. The default place gets one too, or check_room() would blame its outage on the client.
 std::string with_place(std::string client, const std::vector<std::string>& values) {
   constexpr uint32_t place_field = 3;
   std::string place;
@@ -59,7 +59,7 @@ std::string with_place(std::string client, const std::vector<std::string>& value
   return client;
 }
 
-// Each piece has memory of its own, which `take` may share.
+// Each piece of the batch has its own memory, which `take` may share.
 void take_pieces(const otlp::Batch& whole, std::optional<otlp::PieceLimits> cut, const auto& take) {
   if (!cut) return take(whole);
   otlp::for_each_piece(whole.signal, whole.encoded, *cut, [&](otlp::Part part) {
@@ -70,7 +70,7 @@ void take_pieces(const otlp::Batch& whole, std::optional<otlp::PieceLimits> cut,
   });
 }
 
-// The two are measured one after the other, so the part may be the larger one.
+// The total and the part are measured at different times, so the part may exceed the total.
 queue::ReaderStats without(queue::ReaderStats all, const queue::ReaderStats& part) {
   all.records_pending -= std::min(all.records_pending, in_requests(part).records_pending);
   for (size_t i = 0; i < all.pending.size(); ++i)
@@ -98,7 +98,7 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
                                 !outlets_.empty() &&
                                 (!settings_.queue.enabled || bypasses_queues(batch)) &&
                                 outlets_.front().sender->queued().records_pending > 0;
-  // A source with a store passes on the next points before these have an answer.
+  // A source with stored data sends its next points before the current ones are answered.
   const bool needs_order =
       has_older_points || (batch.signal == otlp::Signal::metrics && is_from_store(batch));
   if (bypasses_queues(batch)) {
@@ -124,7 +124,8 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
   was_used_ = true;
   Result<> room = check_record_sizes(batch, context_.memory);
   if (room) room = check_room(batch);
-  // A source with its own disk waits there. Here it couldn't take the batch back when it stops.
+  // A source with its own disk queue doesn't block here: at a stop, it couldn't take the batch
+  // back.
   const bool blocks =
       !room && room.error().kind() == ErrorKind::full && settings_.queue.block_on_overflow;
   if (blocks && is_from_store(batch)) return room;
@@ -145,7 +146,7 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
 Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const bool is_first_in_line = blocked_.empty() || &batch == &blocked_.front().batch;
   const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
-  // A batch that can wait in line does so, since its first part may be there.
+  // A batch that can wait behind blocked ones does so, since its first part may be among them.
   const bool can_wait = settings_.queue.block_on_overflow && !is_from_store(batch) &&
                         blocked_bytes_ + batch.encoded.size() <= blocked_bytes_max;
   if (!is_first_in_line && (!is_beyond_size || can_wait))
@@ -189,11 +190,11 @@ bool SignalQueue::is_backed_up(Admit admit, std::optional<std::string_view> clie
   if (replacement_ != Replacement::none) return true;
   if (!log_) return false;
   if (!check_memory(*log_, 0)) return true;
-  // A flush is for all tenants. It asks in the name of none, so each that is down counts as
-  // another.
+  // A flush covers all tenants. It checks under a dummy tenant, so that the backlogs of all failing
+  // tenants count as those of others.
   constexpr const char* no_tenant = "none";
   const std::string tenant = client || !holds_tenants_ ? tenant_of(client.value_or("")) : no_tenant;
-  // Without input, only the series of tenants that are down would be added again and again.
+  // Without new input, each flush would only add the series of failing tenants once more.
   const bool counts_all = !client && !has_new_input_;
   const auto is_full = [&](const auto& outlet) {
     const outgoing::Sender& sender = *outlet.sender;
@@ -218,7 +219,7 @@ std::string SignalQueue::client_of(const otlp::Batch& batch) const {
                              settings_.sender ? nullptr : batch.client.get());
 }
 
-// No client waits behind stored data. If its source kept it too, a stop would repeat it.
+// No client waits for stored data. If its source kept a copy too, a stop would send it twice.
 bool SignalQueue::waits_for_result(const otlp::Batch& batch) const {
   return settings_.queue.wait_for_result && batch.delivery && !is_from_store(batch);
 }
@@ -237,7 +238,7 @@ void SignalQueue::add_by_place(const otlp::Batch& batch, const std::string& clie
   }
 }
 
-// Returns null if what this thread brings may be sent at once.
+// Returns the log that parks this thread's data, or null if the data may be sent at once.
 std::shared_ptr<queue::Log> SignalQueue::parking_log() {
   const bool waits = !leaving_.empty() || queue_.store()->has_parked();
   if (!waits || !can_inherit() || contains(leaving_, PassingProcessor::id())) return nullptr;
@@ -249,7 +250,8 @@ void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share s
   const auto parking = parking_log();
   const auto cut = cut_for_queue(whole, context_.memory);
   if (settings_.queue.batch && !parking) {
-    // Such data joins no other of its sender, and must keep its place in the order.
+    // Withheld data isn't batched with its sender's other data, and must keep its place in the
+    // order.
     const bool is_withheld = otlp::without_withheld(client) != client;
     if (is_withheld) batcher_->close_all();
     const bool had_open = batcher_->has_open();
@@ -351,7 +353,7 @@ bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
 }
 
 void SignalQueue::settled(const queue::Record& record) {
-  decltype(awaited_)::node_type done;  // It ends outside the lock, since its source then goes on.
+  decltype(awaited_)::node_type done;  // Destroyed outside the lock, as that resumes the source.
   const MutexLock lock(mutex_);
   if (const auto found = awaited_.find({record.log, record.header.sequence});
       found != awaited_.end())
@@ -378,7 +380,7 @@ void SignalQueue::fail_lost_records() {
 // When the queue ends, whoever holds a delivery keeps the telemetry and sends it again. The rest
 // goes to the disk, even beyond the limit.
 void SignalQueue::give_back() {
-  std::deque<Blocked> blocked;  // Both are let go of without the lock.
+  std::deque<Blocked> blocked;  // Both containers are destroyed outside the lock.
   decltype(awaited_) awaited;
   const MutexLock lock(mutex_);
   blocked.swap(blocked_);

@@ -27,7 +27,7 @@ Result<net::HttpClientOptions> VendorClientArguments::options(std::string user_a
   return options;
 }
 
-// Earlier releases stored nothing of the headers, so what they name counts as further owners.
+// Earlier releases didn't store the headers' tenant and account, so these are added as owners.
 void VendorClientArguments::identify(outgoing::DestinationIdentity& destination) const {
   outgoing::DestinationIdentity named;
   for (const auto& [name, value] : headers) named.add_header(name, value.value);

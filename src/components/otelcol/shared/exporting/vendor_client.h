@@ -66,7 +66,7 @@ struct VendorClientArguments {
   void identify(outgoing::DestinationIdentity& destination) const;
 };
 
-// Returns the reason for a request without a response. It is temporary.
+// Returns a temporary refusal for a request that got no response.
 Refusal refusal_of(const Error& error);
 // Returns nothing if the vendor has taken the request. A refusal is permanent for these statuses
 // only, and has the pause that the server asks for.

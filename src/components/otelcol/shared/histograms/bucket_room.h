@@ -14,7 +14,7 @@ class BucketRoom {
       : bytes_max_(bytes_of_share(component.services.find<MemoryBudget>(),
                                   {.parts = 8, .bytes_max = size_t{512} << 20})) {}
 
-  // Without room, the value still counts, but its histogram gets a lower resolution.
+  // Records a value. If there is no room for more buckets, the histogram's resolution is lowered.
   void record(RecordedHistogram& histogram, const HistogramShape& shape, double value,
               uint64_t count = 1) {
     constexpr int32_t coarse_buckets_max = 8;

@@ -6,10 +6,10 @@
 namespace alloy::otelcol {
 namespace {
 
-// The bucket whose upper bound, (2^2^-scale)^(index + 1), is the least that is not below the value.
+// Returns the first bucket whose upper bound, (2^2^-scale)^(index + 1), isn't below the value.
 int32_t index_of(double value, int32_t scale) {
   int exponent = 0;
-  const double fraction = std::frexp(value, &exponent);  // From 0.5 to below 1.
+  const double fraction = std::frexp(value, &exponent);  // The fraction is in [0.5, 1).
   if (fraction == 0.5) {  // A power of two is a bound itself, which logarithms would miss.
     const int64_t power = exponent - 1;
     return static_cast<int32_t>((scale >= 0 ? power << scale : ((power - 1) >> -scale) + 1) - 1);
@@ -49,7 +49,7 @@ void RecordedHistogram::Exponential::record(int32_t buckets_max, double value, u
   Buckets& buckets = value > 0 ? positive : negative;
   buckets[index_of(std::abs(value), scale)] += count;
   const auto width_max = static_cast<size_t>(std::max(buckets_max, 2));
-  while (width_of(buckets) > width_max) {  // Two by two buckets become one.
+  while (width_of(buckets) > width_max) {  // Each round merges pairs of adjacent buckets.
     --scale;
     for (Buckets* each : {&positive, &negative}) {
       Buckets joined;

@@ -14,7 +14,7 @@ namespace alloy::otelcol {
 // buckets.
 struct HistogramShape {
   std::vector<double> bounds;
-  int32_t buckets_max = 0;  // Above 0: exponential.
+  int32_t buckets_max = 0;  // If positive, the histogram is exponential.
 };
 
 class RecordedHistogram {
@@ -32,14 +32,14 @@ class RecordedHistogram {
   }
   bool empty() const { return count_ == 0; }
 
-  // Adds a data point with the attributes to the histogram of the metric, which is made if there is
-  // none. The shape is that of record().
+  // Adds a data point to the metric's histogram, which is created if necessary. `shape` must be the
+  // one that was passed to record().
   void append_to(const otlp::Lazy<otlp::Metric>& metric, const HistogramShape& shape,
                  otlp::Temporality temporality, const otlp::HistogramDataPoint& common,
                  Scratch& scratch) const;
 
  private:
-  using Buckets = std::map<int32_t, uint64_t>;  // Exponential ones by index.
+  using Buckets = std::map<int32_t, uint64_t>;  // Counts of exponential buckets by index.
 
   struct Exponential {
     int32_t scale = 20;
@@ -56,7 +56,7 @@ class RecordedHistogram {
   double sum_ = 0;
   double min_ = 0;
   double max_ = 0;
-  // The shape says which of the two there is, from the first value on.
+  // The first value creates either explicit or exponential buckets, depending on the shape.
   std::unique_ptr<uint64_t[]> explicit_counts_;
   std::unique_ptr<Exponential> exponential_;
 };

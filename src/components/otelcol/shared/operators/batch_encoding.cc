@@ -38,7 +38,7 @@ size_t record_bytes_expected(const Entry& entry) {
 
 std::vector<ScopeRecords> group_by_scope(std::span<const Entry> entries) {
   std::vector<ScopeRecords> groups;
-  std::map<std::string, size_t> places;  // The key is the resource and scope.
+  std::map<std::string, size_t> places;  // Keyed by resource and scope.
   std::string key;
   size_t place = 0;
   for (const Entry& entry : entries) {

@@ -11,8 +11,8 @@
 namespace alloy::otelcol::operators {
 namespace {
 
-// The places of operators, each before those that it outputs to; shorter if some go round in a
-// circle.
+// Sorts the operators topologically and returns their indices. The result is shorter than the input
+// if there is a cycle.
 std::vector<size_t> sort_by_outputs(const std::vector<std::vector<size_t>>& outputs) {
   std::vector<std::vector<size_t>> inputs(outputs.size());
   std::vector<size_t> unsorted_outputs;

@@ -1,4 +1,4 @@
-// The operators of a component, one behind the other.
+// The chain of a component's log operators.
 #pragma once
 
 #include <map>
@@ -20,12 +20,12 @@ class Chain {
   static Result<std::unique_ptr<Chain>> create(const OperatorList& settings,
                                                const OperatorContext& around);
 
-  // From any thread: puts the records in, and what comes through into the batch.
+  // Runs the records through the operators, and adds the results to the batch. Thread-safe.
   void process(std::span<Entry> entries, Batch& batch);
-  // Lets go of records that have waited for others long enough (or all of them). If the batch
-  // `has_more` afterwards, the call has to be repeated with a new one.
+  // Releases held records that have waited long enough (or all of them). If the batch `has_more`
+  // afterwards, the call has to be repeated with a new batch.
   void flush(SteadyTime now, Batch& batch);
-  // Goes on with the open lines of the chain that this one replaces. Nobody may be using either.
+  // Takes over the unfinished lines of the chain that this one replaces. Neither may be in use.
   void take_over(Chain& former);
   // Returns the interval for calling flush(), or nothing if it isn't needed.
   std::optional<Duration> flush_interval() const;
@@ -40,7 +40,7 @@ class Chain {
 
   Logger logger_;
   std::vector<OperatorPointer> operators_;
-  std::vector<Operator*> in_order_;  // Each before those that it outputs to.
+  std::vector<Operator*> in_order_;  // The operators in topological order.
   bool has_state_ = false;
   SerialMutex mutex_;  // Threads take turns if an operator holds records back.
 };

@@ -1,4 +1,4 @@
-// Operators that pick records or where they go, or put several together.
+// Operators that filter, route or combine log records.
 #include <random>
 
 #include <fmt/format.h>
@@ -21,7 +21,7 @@ std::optional<Expression> compile_setting(Settings& settings, std::string_view n
   return std::nullopt;
 }
 
-// Drops what its expression holds for.
+// Drops the records that match its expression.
 class Filter final : public Transformer {
  public:
   Filter(Settings& settings, const OperatorContext& around)
@@ -92,7 +92,7 @@ class Router final : public Operator {
   void connect(std::span<Operator* const> next) override { next_.assign(next.begin(), next.end()); }
 
   void process(Entry& entry, Batch& batch) override {
-    size_t at = 0;  // The index in the outputs of a route.
+    size_t at = 0;  // The index of the current route's first output.
     bool has_failed = false;
     for (const Route& route : routes_) {
       const auto holds =
@@ -105,7 +105,8 @@ class Router final : public Operator {
       } else if (*holds) {
         add_attributes(route, entry, batch.scratch);
         for (size_t i = 0; i < route.outputs.size(); ++i) {
-          // Each gets a record of its own. Only the last may change the original.
+          // Each output but the last gets a copy of the record. Only the last may change the
+          // original.
           Entry copy = i + 1 == route.outputs.size() ? entry : keep_entry(entry, batch.scratch);
           pass(next_[at + i], copy, batch);
         }
@@ -119,7 +120,7 @@ class Router final : public Operator {
  private:
   using AddedAttributes = std::vector<std::pair<std::string, Interpolation>>;
   struct Route {
-    std::optional<Expression> expression;  // Without one it is for all other records.
+    std::optional<Expression> expression;  // The default route has no expression.
     std::vector<std::string> outputs;
     AddedAttributes attributes;
   };

@@ -12,7 +12,7 @@ namespace alloy::otelcol::operators {
 namespace {
 
 constexpr std::string_view path_key = "log.file.path";
-// .../<namespace>_<pod>_<uid>/<container>/<restarts>.log, and a time behind it after rotation.
+// Matches .../<namespace>_<pod>_<uid>/<container>/<restarts>.log, plus a time after rotation.
 constexpr std::string_view path_pattern =
     R"([/\\]([^_/\\]+)_([^_]+)_([a-f0-9-]+)[/\\]([^._/\\]+)[/\\](\d+)\.log(\.\d{8}-\d{6})?$)";
 constexpr std::array<std::string_view, 5> path_attributes = {"k8s.namespace.name", "k8s.pod.name",
@@ -44,7 +44,7 @@ SearchExpression path_expression() {
 
 }  // namespace
 
-// The texts are those of the line.
+// The fields are views into the log line.
 struct ContainerParser::CriLine {
   std::string_view time;
   std::string_view stream;
@@ -117,7 +117,7 @@ std::optional<ContainerParser::CriLine> ContainerParser::split_cri(std::string_v
   const std::string_view time = take_word(line);
   const std::string_view stream = take_word(line);
   const std::string_view tag = take_word(line);
-  // The two differ in their times: containerd writes them in UTC.
+  // containerd and CRI-O differ in their timestamps: containerd writes them in UTC.
   const bool is_other =
       time.ends_with('Z') ? format_ == "crio" : format_ == "containerd" || time.contains('Z');
   if (is_other || (stream != "stdout" && stream != "stderr")) return std::nullopt;

@@ -38,10 +38,10 @@ class ContainerParser final : public Parser {
   std::optional<MatchedPath> match_path(std::string_view path) const;
 
   Clock& clock_;
-  std::string format_;  // Empty: each line tells.
+  std::string format_;  // If empty, the format is detected for each line.
   bool reads_path_;
   SearchExpression path_;
-  std::optional<MatchedPath> last_path_;  // The chain's lock guards it, like the recombiner.
+  std::optional<MatchedPath> last_path_;  // Guarded by the chain's lock, like the recombiner.
   ottl::TimeParser time_parser_ =
       ottl::TimeParser::of_layout("2006-01-02T15:04:05.999999999Z07:00", ottl::MissingDate::today);
   Recombiner recombiner_;

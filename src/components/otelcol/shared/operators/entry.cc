@@ -13,7 +13,7 @@ std::unexpected<Error> refuse_field(std::string_view text, std::string_view why)
   return fail(fmt::format("invalid field {}: {}", quote_abridged(text), why), ErrorKind::invalid);
 }
 
-// "a.b", "a['b.c']", `a["b.c"].d`.
+// Splits a field path such as "a.b", "a['b.c']" or `a["b.c"].d` into its keys.
 Result<std::vector<std::string>> split_keys(std::string_view text) {
   std::vector<std::string> keys;
   for (std::string_view rest = text; !rest.empty();) {
@@ -40,7 +40,7 @@ Result<std::vector<std::string>> split_keys(std::string_view text) {
 }
 
 void merge(Attributes& into, const AnyValue& map, Scratch& scratch) {
-  // A table only pays for many keys.
+  // A hash table only pays off for many keys.
   constexpr size_t searched_max = 256;
   if (map.as_map().size() <= searched_max) {
     // The list would otherwise grow in several steps.

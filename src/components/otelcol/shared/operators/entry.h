@@ -17,12 +17,12 @@ using otlp::AnyKind;
 using otlp::AnyValue;
 using otlp::Attributes;
 
-// Texts lie in the scratch memory of its batch. Copied as a whole; maps and arrays are shared then.
+// A log record. Its texts lie in its batch's scratch memory, and copies share maps and arrays.
 struct Entry {
   AnyValue body;
   Attributes attributes;
   Attributes resource;
-  uint64_t time_ns = 0;  // 0: not known.
+  uint64_t time_ns = 0;  // 0 if the time is unknown.
   uint64_t observed_ns = 0;
   uint32_t severity = 0;
   std::string_view severity_text;
@@ -30,11 +30,11 @@ struct Entry {
   std::string_view span_id;
   uint32_t flags = 0;
   std::string_view scope_name;
-  uint64_t file = 0;  // It is the hash of the path that the entry was read from, or 0.
-  LineOrigin origin;  // It is only valid while the entry is in the operators.
+  uint64_t file = 0;  // The hash of the source file's path, or 0.
+  LineOrigin origin;  // Only valid while the entry passes through the operators.
 };
 
-// The same entry in other memory, texts included.
+// Returns a deep copy of the entry, including its texts, in `scratch`.
 Entry keep_entry(const Entry& entry, Scratch& scratch);
 
 // Whether a field may be all attributes, or the whole resource. The whole body is always possible.
@@ -48,9 +48,10 @@ class Field {
   static Field attributes() { return {Root::attributes, {}}; }
   static Field resource(std::string key) { return {Root::resource, {std::move(key)}}; }
 
-  // Nothing if it isn't there. What is inside of maps and arrays is shared with the entry.
+  // Returns the field's value, or null if it is missing. Maps and arrays are shared with the entry.
   const AnyValue* get(Entry& entry, Scratch& scratch) const;
-  // A map is put into the one that is there, other values replace it. Maps on the way are made.
+  // Sets the field, creating parent maps. A map merges into an existing one; other values replace
+  // it.
   Result<> set(Entry& entry, const AnyValue& value, Scratch& scratch) const;
   // Removes the field and returns whether it existed.
   bool remove(Entry& entry) const;
@@ -59,7 +60,7 @@ class Field {
 
   bool is_body() const { return root_ == Root::body && keys_.empty(); }
   bool is_attributes() const { return root_ == Root::attributes && keys_.empty(); }
-  // The map that has this field; the body if the field is the body.
+  // Returns the map that contains this field. The parent of the body is the body itself.
   Field parent() const;
   Field child(std::string_view key) const;
   const std::string& text() const { return text_; }
@@ -67,7 +68,7 @@ class Field {
  private:
   enum class Root : uint8_t { body, attributes, resource };
   Field(Root root, std::vector<std::string> keys) : root_(root), keys_(std::move(keys)) {}
-  // The map that has the last key, made on the way if `scratch` is given.
+  // Returns the map that holds the path's last key. With `scratch`, missing maps are created.
   Attributes* map_of_last(Entry& entry, Scratch* scratch) const;
 
   Root root_;

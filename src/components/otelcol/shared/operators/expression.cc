@@ -20,7 +20,7 @@ Result<> ExpressionBudget::charge(size_t bytes) {
   return fail("the expression makes and reads more than 128 MiB");
 }
 
-// JSON has two blanks for each level.
+// Each level of depth costs two bytes, because JSON output is indented by two blanks.
 Result<> ExpressionBudget::charge(const AnyValue& read, size_t depth) {
   constexpr size_t depth_max = 200;
   if (depth > depth_max) return fail("the expression makes more than 200 levels");

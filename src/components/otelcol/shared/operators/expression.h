@@ -18,14 +18,14 @@ struct Binding {
   const Binding* outer = nullptr;
 };
 
-// Limits what one evaluation makes and reads. What it has put into the scratch memory counts by
-// itself. Call charge() before the work.
+// Limits the bytes that one evaluation creates and reads. Scratch memory is counted automatically.
+// Call charge() before the work.
 class ExpressionBudget {
  public:
   explicit ExpressionBudget(const Scratch& scratch)
       : scratch_(scratch), scratch_before_(scratch.bytes()) {}
   Result<> charge(size_t bytes);
-  // Values share their parts, which count each time that they occur.
+  // Charges the size of a value. Shared parts count each time that they occur.
   Result<> charge(const AnyValue& read, size_t depth = 0);
 
  private:
@@ -39,9 +39,9 @@ struct Scope {
   Entry& entry;
   Scratch& scratch;
   ExpressionBudget& budget;
-  const AnyValue* element = nullptr;  // `#` of a predicate.
-  int64_t index = 0;                  // `#index`
-  AnyValue accumulated = {};          // `#acc`
+  const AnyValue* element = nullptr;  // A predicate's current element, `#`.
+  int64_t index = 0;                  // The value of `#index`.
+  AnyValue accumulated = {};          // The value of `#acc`.
   const Binding* bindings = nullptr;
 };
 
@@ -51,14 +51,14 @@ class Node {
   virtual Result<AnyValue> evaluate(Scope& scope) const = 0;
   // Evaluates an operand that is then read, and charges for all of it.
   Result<AnyValue> read(Scope& scope) const;
-  // For what is known while compiling; null otherwise.
+  // Returns the node's value if it is known at compile time, or null.
   virtual const AnyValue* constant() const { return nullptr; }
 };
 using NodePointer = std::unique_ptr<const Node>;
 
 class Expression {
  public:
-  // Errors name the place.
+  // Compiles an expression. Errors name the position in the text.
   static Result<Expression> compile(std::string_view text);
 
   Result<AnyValue> evaluate(Entry& entry, Scratch& scratch) const;
@@ -78,7 +78,7 @@ class Interpolation {
   Result<std::string_view> render(Entry& entry, Scratch& scratch) const;
 
  private:
-  std::vector<std::string> texts_;  // One more than expressions.
+  std::vector<std::string> texts_;  // There is one more text than there are expressions.
   std::vector<Expression> expressions_;
 };
 

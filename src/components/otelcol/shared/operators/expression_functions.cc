@@ -75,7 +75,7 @@ Result<AnyValue> calculated(Values values, Scope&) {
 Result<AnyValue> absolute(Values values, Scope&) {
   TRY(const double number, read_number(values[0]));
   if (!values[0].is(AnyKind::integer)) return AnyValue::real(std::abs(number));
-  // The lowest integer has no positive one, and stays as it is.
+  // The lowest integer has no positive counterpart, so abs() leaves it unchanged.
   const auto whole = static_cast<uint64_t>(values[0].as_integer());
   return AnyValue::integer(static_cast<int64_t>(values[0].as_integer() < 0 ? 0 - whole : whole));
 }
@@ -117,7 +117,7 @@ Result<AnyValue> index_of(Values values, Scope&) {
   return AnyValue::integer(at == std::string_view::npos ? -1 : static_cast<int64_t>(at));
 }
 
-// With or without the separators at the ends of the parts.
+// Splits a text. With `keeps_separator`, each part keeps the separator at its end.
 template <bool keeps_separator>
 Result<AnyValue> parts_of_text(Values values, Scope& scope) {
   TRY(const std::string_view text, read_text(values[0]));
@@ -201,7 +201,7 @@ Result<AnyValue> replaced_text(Values values, Scope& scope) {
   return keep_text(scope.scratch, replace_text(text, from, to, count));
 }
 
-// Each member and element on a line of its own.
+// Indents JSON, with each member and element on a line of its own.
 std::string indented(std::string_view json) {
   std::string out;
   size_t depth = 0;

@@ -46,13 +46,13 @@ inline Result<ValueList> read_list(const AnyValue& value) {
   return refuse_argument(value, "array");
 }
 
-// Adds numbers; integers as long as all are.
+// Adds up numbers. The sum is an integer if all of them are integers.
 Result<AnyValue> sum_of(std::span<const AnyValue> numbers);
-// In the order of `keys`, one for each value. Fails for what has no order.
+// sorted_by() sorts `values` by `keys`, one key per value. It fails if keys can't be compared.
 enum class SortOrder : uint8_t { rising, falling };
 Result<AnyValue> sorted_by(std::span<const AnyValue> keys, std::span<const AnyValue> values,
                            SortOrder order, Scratch& scratch);
-// "asc" or "desc".
+// Parses the sort order "asc" or "desc".
 Result<SortOrder> read_sort_order(const AnyValue& value);
 
 }  // namespace alloy::otelcol::operators

@@ -115,7 +115,7 @@ class Let final : public Node {
   NodePointer inner_;
 };
 
-// JSON gives floats, so these can be indices as well.
+// Numbers from JSON are floats, so floats are accepted as indices too.
 std::optional<int64_t> whole_index(const AnyValue& value) {
   if (value.is(AnyKind::integer)) return value.as_integer();
   if (!value.is(AnyKind::real) || !(std::abs(value.as_real()) < 0x1p63)) return std::nullopt;

@@ -12,11 +12,11 @@ namespace alloy::otelcol::operators {
 NodePointer make_constant(AnyValue value);
 // An unknown name is nil.
 NodePointer make_variable(std::string_view name);
-// One that make_let() has bound.
+// Creates a reference to a variable that make_let() has bound.
 NodePointer make_local(std::string name);
 NodePointer make_let(std::string name, NodePointer value, NodePointer inner);
 NodePointer make_member(NodePointer object, NodePointer key);
-// Either end may be null.
+// Creates a slice expression. `from` and `to` may be null.
 NodePointer make_slice(NodePointer object, NodePointer from, NodePointer to);
 NodePointer make_not(NodePointer operand);
 // Fails for an invalid regular expression.

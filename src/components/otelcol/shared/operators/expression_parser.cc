@@ -98,7 +98,7 @@ class ExpressionParser {
     return make_let("", std::move(first), std::move(rest));
   }
 
-  // let x = 1; x + 1
+  // Parses a declaration such as "let x = 1; x + 1".
   Result<NodePointer> declaration() {
     TRY(go_deeper());
     ++at_;

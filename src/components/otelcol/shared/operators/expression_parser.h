@@ -1,4 +1,4 @@
-// From the text of an expression to its nodes.
+// Parses the text of an expression into a tree of nodes.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace alloy::otelcol::operators {
 struct Token {
   enum class Kind : uint8_t { end, number, text, bytes, name, mark };
   Kind kind = Kind::end;
-  std::string text;  // The value of a text, without quotes and escapes.
+  std::string text;  // A string literal is stored without quotes and escapes.
   size_t place = 0;
 };
 Result<std::vector<Token>> read_tokens(std::string_view text);

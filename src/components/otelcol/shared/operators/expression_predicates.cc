@@ -1,4 +1,4 @@
-// The functions of expressions that ask or make something of each element of a list:
+// The functions of expressions that test or transform each element of a list:
 //   filter(list, # > 1)
 #include <algorithm>
 #include <unordered_map>
@@ -20,7 +20,7 @@ enum class Collection : uint8_t {
   find_index,
   find_last,
   find_last_index,
-  // These make a value of each element, the others ask a question.
+  // The functions below compute a value per element, while those above test a condition.
   map,
   sum,
   sort_by,
@@ -52,7 +52,7 @@ constexpr CollectionName collection_names[] = {
 
 class PredicateCall final : public Node {
  public:
-  // The last one may be null.
+  // The extra argument `more` may be null.
   PredicateCall(Collection what, NodePointer list, NodePointer predicate, NodePointer more)
       : what_(what),
         list_(std::move(list)),
@@ -108,7 +108,7 @@ class PredicateCall final : public Node {
       case Collection::filter:
         return picked;
       default:
-        return AnyValue();  // Nothing was found.
+        return AnyValue();  // No element matched.
     }
   }
 
@@ -147,7 +147,7 @@ class PredicateCall final : public Node {
     return groups;
   }
 
-  // Begins with the value that is given, or with the first element.
+  // Folds the list, starting with the given initial value or else with the first element.
   Result<AnyValue> reduce(const ValueList& list, Scope& scope) const {
     Scope inner = scope;
     if (more_) {

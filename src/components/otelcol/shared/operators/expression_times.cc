@@ -20,9 +20,9 @@ using ottl::ValueKind;
 
 constexpr int64_t seconds_of_day = 86'400;
 constexpr int64_t nanoseconds_of_second = 1'000'000'000;
-constexpr int64_t seconds_from_year_1 = 62'135'596'800;  // Until 1970.
+constexpr int64_t seconds_from_year_1 = 62'135'596'800;  // The seconds from year 1 to 1970.
 
-// Its address marks the maps that stand for times.
+// A map whose key has the address of this constant represents a time.
 constexpr char time_mark[] = "time";
 
 Result<Moment> read_moment(const AnyValue& value) {
@@ -43,7 +43,7 @@ Result<TimeZonePointer> read_zone(const AnyValue& value) {
 }
 
 std::string written_time(const TimeLayout& layout, const Moment& moment) {
-  // Nobody owns this pointer: what has been loaded stays.
+  // The pointer needn't own the time zone, because loaded zones are never freed.
   auto zone = TimeZonePointer(TimeZonePointer(), moment.zone);
   if (moment.zone == nullptr)
     zone = moment.offset == 0 ? TimeZone::utc() : TimeZone::fixed("", moment.offset);
@@ -70,9 +70,9 @@ bool contains_times(const AnyValue& value) {
                              [](const otlp::KeyValue& each) { return contains_times(each.value); });
 }
 
-// A time in its zone, taken apart.
+// The calendar date and time of day of a moment in its time zone.
 struct CivilTime {
-  int64_t days = 0;  // Since 1970.
+  int64_t days = 0;  // The days since 1970.
   int64_t second_of_day = 0;
   CivilDate date;
 };
@@ -163,7 +163,7 @@ Result<AnyValue> later_time(Values values, Scope& scope) {
       ottl::calculate('+', ottl::Value::time(moment), ottl::Value::duration(by)));
   return make_time_value(sum, scope.scratch);
 }
-// The longest duration at most, as in Go: records without a time are of the year 1.
+// The difference saturates, as in Go. Records without a time are dated in the year 1.
 ottl::Value duration_between(const Moment& left, const Moment& right) {
   const __int128 nanoseconds =
       (static_cast<__int128>(left.seconds) - right.seconds) * nanoseconds_of_second +
@@ -176,7 +176,7 @@ Result<AnyValue> time_between(Values values, Scope& scope) {
   TRY(const Moment right, read_moment(values[1]));
   return make_time_value(duration_between(left, right), scope.scratch);
 }
-// By years, months and days; February 30 becomes March 1 or 2.
+// Adds years, months and days to a time. February 30 becomes March 1 or 2.
 Result<AnyValue> time_after_days(Values values, Scope& scope) {
   constexpr int64_t count_max = 1'000'000;
   TRY(Moment moment, read_moment(values[0]));
@@ -196,7 +196,7 @@ Result<AnyValue> time_after_days(Values values, Scope& scope) {
   return make_time_value(ottl::Value::time(moment), scope.scratch);
 }
 
-// To a multiple of a duration; times count from the year 1, as in Go.
+// Times are rounded to a multiple of a duration, counted from the year 1 as in Go.
 enum class Rounding : uint8_t { down, nearest };
 template <Rounding rounding>
 Result<AnyValue> rounded_time(Values values, Scope& scope) {
@@ -229,7 +229,7 @@ Result<AnyValue> rounded_time(Values values, Scope& scope) {
 template <int64_t unit>
 Result<AnyValue> duration_as_real(Values values, Scope&) {
   TRY(const int64_t duration, read_duration(values[0]));
-  // Whole units first, as Go does: fewer digits are lost.
+  // As in Go, whole units and the remainder are converted separately, which loses fewer digits.
   return AnyValue::real(static_cast<double>(duration / unit) +
                         static_cast<double>(duration % unit) / static_cast<double>(unit));
 }
@@ -244,7 +244,7 @@ Result<AnyValue> absolute_duration(Values values, Scope& scope) {
   return make_time_value(ottl::Value::duration(size), scope.scratch);
 }
 
-// A record is evaluated when it has been read, so that is now.
+// A record is evaluated right after it is read, so its read time serves as the current time.
 Result<AnyValue> current_time(Values values, Scope& scope) {
   TimeZonePointer zone = TimeZone::local();
   if (!values.empty()) {
@@ -281,7 +281,7 @@ AnyValue parsed_date(const ParsedTime& parsed, const TimeZone* zone, Scratch& sc
   return make_time_value(ottl::Value::time(moment), scratch);
 }
 
-// date([zone,] text[, layout[, name of a zone]])
+// Implements date([zone,] text[, layout[, name of a zone]]).
 Result<AnyValue> date_of_text(Values values, Scope& scope) {
   static const std::array<TimeLayout, 7> usual = {TimeLayout("2006-01-02"),
                                                   TimeLayout("15:04:05"),
@@ -370,7 +370,7 @@ const ottl::Value* time_value_of(const AnyValue& value) {
 }
 
 AnyValue make_time_value(const ottl::Value& value, Scratch& scratch) {
-  // For everyone else, the value is an empty text.
+  // The map's value looks like an empty text to other code, but its pointer leads to the time.
   const auto* kept = reinterpret_cast<const char*>(scratch.make(value));
   const AnyValue made = AnyValue::map(scratch);
   made.as_map().push_back(scratch, {time_mark, AnyValue::text({kept, 0})});

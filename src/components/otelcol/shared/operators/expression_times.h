@@ -14,13 +14,13 @@
 
 namespace alloy::otelcol::operators {
 
-// A time, a duration, or a time zone: its name as a text. Null for all other values.
+// Returns the time, duration or time zone (as its name) in `value`, or null for other values.
 const ottl::Value* time_value_of(const AnyValue& value);
 AnyValue make_time_value(const ottl::Value& value, Scratch& scratch);
 // The time of a record, or Go's zero time for 0.
 AnyValue time_of_record(uint64_t time_ns, Scratch& scratch);
 
-// The same value with texts for times, as Go prints them or as its JSON has them.
+// without_times() replaces times by texts, either as Go prints them or as in Go's JSON.
 enum class TimeForm : uint8_t { printed, json };
 AnyValue without_times(const AnyValue& value, TimeForm form, Scratch& scratch);
 
@@ -29,7 +29,7 @@ std::optional<AnyValue> calculate_times(std::string_view operation, const AnyVal
                                         const AnyValue& right, Scratch& scratch);
 
 std::span<const FunctionDescription> time_functions();
-// The object is the first argument.
+// Returns the methods of time values. Each takes its object as the first argument.
 std::span<const FunctionDescription> time_methods();
 
 }  // namespace alloy::otelcol::operators

@@ -18,7 +18,7 @@ bool begins_name(char c) {
 }
 bool is_expression_digit(char c) { return c >= '0' && c <= '9'; }
 
-// Longer ones first.
+// Longer symbols come first, so that the longest one matches.
 constexpr std::array<std::string_view, 32> marks = {
     "**", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "..", "|", "(", ")", "[", "]", "{",
     "}",  "+",  "-",  "*",  "/",  "%",  "^",  "<",  ">",  "!",  "?", ":", ",", ".", "=", ";",

@@ -10,12 +10,12 @@
 
 namespace alloy::otelcol::operators {
 
-// "string", "int", "nil"
+// Returns the name of the value's type, such as "string", "int" or "nil".
 std::string_view kind_name(const AnyValue& value);
 std::optional<double> number_of(const AnyValue& value);
 // Numbers are equal by value, whatever their kind.
 bool are_equal(const AnyValue& left, const AnyValue& right);
-// Below, equal to or above zero; nothing for what has no order.
+// Returns a negative, zero or positive number, or nothing if the values can't be ordered.
 std::optional<int> compare(const AnyValue& left, const AnyValue& right);
 AnyValue keep_text(Scratch& scratch, std::string_view text);
 

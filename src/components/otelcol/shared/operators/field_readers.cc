@@ -107,7 +107,7 @@ void TimeReader::read_zones(Settings& settings) {
   if (const auto checked = names.check(); !checked) settings.refuse(checked.error().message());
 }
 
-// The zone whose abbreviation is a word of the text.
+// Returns the time zone whose abbreviation appears as a word in the text.
 const TimeZone& TimeReader::zone_of(std::string_view text) const {
   const auto is_word = [](char c) {
     return std::isalnum(static_cast<unsigned char>(c)) || c == '_';
@@ -164,7 +164,7 @@ SeverityReader::SeverityReader(Settings& settings)
   names.severities_.clear();
   names.add_preset("otel");
   for (const Object::Member& member : mapping->members()) {
-    // An unknown one means none, as in Grafana Alloy.
+    // An unknown severity name maps to no severity, as in Grafana Alloy.
     const auto known = names.severities_.find(to_lower(member.key));
     const uint32_t severity = known == names.severities_.end() ? 0 : known->second;
     if (!member.value.is_array()) {
@@ -193,7 +193,7 @@ void SeverityReader::add_preset(std::string_view preset) {
   }
 }
 
-// A text, a number, "4xx" or a range {min, max}.
+// Maps a text, a number, a class such as "4xx" or a range {min, max} to the severity.
 void SeverityReader::add(uint32_t severity, const Value& spelled, Settings& settings) {
   const auto add_range = [&](int64_t from, int64_t to) {
     constexpr int64_t range_max = 100'000;
@@ -274,7 +274,7 @@ Result<> TraceReader::read(Entry& entry, Scratch& scratch) const {
     bytes->resize(size);
     return scratch.keep(std::string_view(*bytes));
   };
-  // Each of them is read, whatever the others are.
+  // The trace id, span id and flags are each read even if another of them is invalid.
   entry.trace_id = take(trace_id_, 16);
   entry.span_id = take(span_id_, 8);
   const std::string_view flags = take(trace_flags_, 1);

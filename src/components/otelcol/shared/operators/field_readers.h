@@ -33,7 +33,7 @@ class TimeReader {
   std::string layout_;
   std::variant<std::monostate, ottl::TimeParser, Epoch> format_;
   TimeZonePointer zone_ = TimeZone::local();
-  std::map<std::string, TimeZonePointer, std::less<>> zones_;  // The key is the abbreviation.
+  std::map<std::string, TimeZonePointer, std::less<>> zones_;  // Time zones by abbreviation.
 };
 
 class SeverityReader {
@@ -47,7 +47,7 @@ class SeverityReader {
 
   Field from_;
   bool overwrites_text_ = false;
-  std::map<std::string, uint32_t, std::less<>> severities_;  // The key is the text in lower case.
+  std::map<std::string, uint32_t, std::less<>> severities_;  // Severities by lower-case text.
 };
 
 class TraceReader {

@@ -31,8 +31,8 @@ Result<std::optional<RecordPattern>> RecordPattern::create(const MultilineArgume
 }
 
 std::optional<std::string_view> RecordPattern::take(std::string_view& text) const {
-  // The current record has already begun, so the search is for the beginning of the next one, which
-  // isn't directly behind its own.
+  // The current record has already begun, so this looks for the start of the next record. A match
+  // directly after the current record's own match doesn't count.
   std::optional<size_t> end;
   size_t own_size = 0;
   expression_.for_each_match(text, 3, [&](std::span<const std::string_view> groups) {
@@ -71,7 +71,7 @@ std::string_view piece_of(std::string_view text, size_t bytes_max) {
   text = text.substr(0, bytes_max);
   for (size_t back = 1; back < std::min<size_t>(text.size(), 4); ++back) {
     const auto byte = static_cast<uint8_t>(text[text.size() - back]);
-    if ((byte & 0xC0) == 0x80) continue;  // Belongs to what is before it.
+    if ((byte & 0xC0) == 0x80) continue;  // Skips UTF-8 continuation bytes.
     const size_t length = byte >= 0xF0 ? 4 : byte >= 0xE0 ? 3 : byte >= 0xC0 ? 2 : 1;
     return length > back ? text.substr(0, text.size() - back) : text;
   }
@@ -105,7 +105,7 @@ std::optional<std::string_view> LineSplitter::take_piece(std::string_view rest) 
   return take_bytes(std::min(size, rest.size()));
 }
 
-// "<length> <message>" (RFC 6587); the length stays in front. A stream that says none is of lines.
+// Takes "<length> <message>" (RFC 6587) with its length. A stream without lengths is split by line.
 std::optional<std::string_view> LineSplitter::take_counted(std::string_view rest) {
   if (counted_left_ > 0) return take_piece(rest);
   // Some senders end their messages with a newline, too.
@@ -131,8 +131,8 @@ std::optional<std::string_view> LineSplitter::take_counted(std::string_view rest
     return take_bytes(size, size == newline ? 1 : 0);
   }
   const size_t size = digits + 1 + std::min(length, options_.record_bytes_max);
-  // Without a priority, the number may begin a line such as "404 not found". A message that
-  // follows on a new line shows that.
+  // If no syslog priority follows, the number may begin a plain line such as "404 not found". A
+  // syslog message on a following line confirms that.
   const std::string_view frame = rest.substr(0, size);
   if (!rest.substr(digits + 1).starts_with('<')) {
     for (size_t at = frame.find('\n'); at != frame.npos; at = frame.find('\n', at + 1)) {
@@ -168,7 +168,7 @@ std::optional<std::string_view> LineSplitter::take() {
       return record;
     }
   } else if (options_.framing == Framing::nul) {
-    // The end stays with the message, as Grafana Alloy has it.
+    // The null byte stays in the message, as in Grafana Alloy.
     const size_t end = rest.find('\0');
     if (end < bytes_max) return take_bytes(end + 1);
   } else if (options_.is_syslog && encoding_.is_verbatim()) {

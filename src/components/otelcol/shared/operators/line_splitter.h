@@ -33,7 +33,7 @@ struct MultilineArguments {
 // Finds the beginning or end of records with a pattern.
 class RecordPattern {
  public:
-  // Nothing if the arguments have no pattern.
+  // Compiles the multiline pattern. Returns nothing if the arguments have none.
   static Result<std::optional<RecordPattern>> create(const MultilineArguments& arguments);
 
   // Takes the first whole record off `text`; nothing as long as more text may belong to it.
@@ -60,7 +60,7 @@ struct SplitterOptions {
   enum class Framing : uint8_t { lines, nul, octet_counts, packets } framing = Framing::lines;
   bool keeps_leading_blanks = false;
   bool keeps_trailing_blanks = false;
-  bool is_syslog = false;  // A line may then also end with a null byte.
+  bool is_syslog = false;  // Syslog lines may also end with a null byte.
 
   bool operator==(const SplitterOptions&) const = default;
 };
@@ -72,7 +72,7 @@ inline bool is_raw_encoding(std::string_view name) {
 // Returns the name for TextEncoding::find(). Grafana Alloy reads ASCII as UTF-8.
 std::string decoded_encoding(std::string_view name);
 
-// The first bytes of a text, without half a character at their end.
+// Returns at most `bytes_max` bytes from the start of the text, without splitting a character.
 std::string_view piece_of(std::string_view text, size_t bytes_max);
 
 class LineSplitter {
@@ -109,9 +109,9 @@ class LineSplitter {
   file_tail::TextEncoding encoding_;
   std::string buffer_;
   size_t begin_ = 0;
-  size_t counted_left_ = 0;  // The rest of a message with a length that comes in pieces.
+  size_t counted_left_ = 0;  // Bytes left of a length-prefixed message that comes in pieces.
   bool is_after_count_ = false;
-  bool is_guessing_ = false;  // The next length may begin with the end of a message.
+  bool is_guessing_ = false;  // The next length may include digits of the previous message.
   bool is_finished_ = false;
   std::string record_;
 };

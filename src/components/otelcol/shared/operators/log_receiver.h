@@ -69,7 +69,7 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
   struct Listening {
     std::string endpoint;
     LogServerOptions options;
-    std::shared_ptr<Chain> chain;  // A new one needs new sinks.
+    std::shared_ptr<Chain> chain;  // A new chain needs new sinks.
     bool operator==(const Listening&) const = default;
   };
 
@@ -109,7 +109,7 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
                                     this->options().executor, this->logger());
         },
         [this, &listener](LineServer& server, const Listening& given) {
-          // A sender can't change these in the middle of a connection.
+          // A sender can't change its framing or encoding in the middle of a connection.
           const SplitterOptions& former = listener.arguments()->options.splitting;
           if (former.framing != given.options.splitting.framing ||
               former.encoding != given.options.splitting.encoding)

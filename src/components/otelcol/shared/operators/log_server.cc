@@ -11,7 +11,7 @@ namespace {
 
 void add_end(const incoming::Ends::End& end, const std::array<std::string_view, 3>& keys,
              Attributes& attributes, Scratch& scratch) {
-  // Without a name, or as long as the name server hasn't said it, the address takes its place.
+  // The IP address stands in for a host name that is missing or not yet resolved.
   std::string_view name = end.names && !end.names->empty() ? end.names->front() : end.ip;
   if (name.ends_with('.')) name.remove_suffix(1);
   const std::array<std::string_view, 3> values = {end.ip, end.port, name};
@@ -41,7 +41,7 @@ class RecordSink final : public incoming::LineSink {
       unfinished_bytes_ += bytes.size();
       return gather(ends);
     }
-    // Line ends and the like.
+    // Trailing line ends and other control characters are removed.
     while (!bytes.empty() && static_cast<uint8_t>(bytes.back()) < ' ') bytes.remove_suffix(1);
     stream_ = make_splitter();
     stream_.add(bytes);
@@ -128,7 +128,7 @@ class RecordSink final : public incoming::LineSink {
   const std::shared_ptr<const LogServerShared> shared_;
   const LogServerOptions options_;
   LineSplitter stream_;
-  size_t unfinished_bytes_ = 0;  // What has come since the last piece that ended a record.
+  size_t unfinished_bytes_ = 0;  // Bytes received since the last piece that ended a record.
   Gauge* connections_ = nullptr;
   std::vector<Entry> entries_;
   std::unique_ptr<Batch> batch_ = std::make_unique<Batch>();

@@ -32,11 +32,11 @@ struct Batch {
   DeliveryPointer delivery;
   // The deliveries of records that were held back and are finished with this batch.
   std::vector<DeliveryPointer> released;
-  size_t dropped = 0;                             // Because an operator failed.
-  std::vector<std::shared_ptr<const void>> kept;  // Texts of entries may lie in them.
+  size_t dropped = 0;                             // Records dropped because an operator failed.
+  std::vector<std::shared_ptr<const void>> kept;  // Buffers that the entries' texts may use.
   static constexpr size_t operators_bytes_base = size_t{512} << 20;
-  size_t bytes_max = operators_bytes_base;  // It limits the scratch and the finished texts.
-  size_t too_large = 0;                     // These records were dropped because of it.
+  size_t bytes_max = operators_bytes_base;  // Limits scratch memory and finished texts.
+  size_t too_large = 0;                     // Records dropped because of `bytes_max`.
   bool has_more = false;                    // A flush has left records for another batch.
 
   // Each component on the way copies a batch, so a flush passes on what is due in portions.
@@ -52,8 +52,8 @@ class Operator {
 
   virtual void process(Entry& entry, Batch& batch) = 0;
 
-  // For those that hold records back until others come: whether they do, how often to ask, and
-  // which have waited long enough by now (at the end: all).
+  // Operators that hold records back return how often flush() is to be called. flush() passes on
+  // the records that have waited long enough, or all of them at the end.
   virtual std::optional<Duration> flush_interval() const { return std::nullopt; }
   virtual void flush(SteadyTime, Batch&) {}
 
@@ -62,24 +62,24 @@ class Operator {
   virtual bool is_cut_line(std::string_view) const { return false; }
 
   const std::string& type() const { return type_; }
-  // The type, unless the settings give another name.
+  // Returns the operator's id, which defaults to its type.
   const std::string& id() const { return id_; }
   void set_id(std::string id) { id_ = std::move(id); }
   // The next operators; an empty name means the one that follows.
   virtual std::vector<std::string> outputs() const {
     return outputs_.empty() ? std::vector<std::string>(1) : outputs_;
   }
-  // In the order of outputs(); null: out of the chain.
+  // Sets the next operators, in the order of outputs(). Null means that records leave the chain.
   virtual void connect(std::span<Operator* const> next) { next_.assign(next.begin(), next.end()); }
   // Gives a record to an operator, or out of the chain. A record that takes more than half of the
   // memory that is left for the batch is dropped.
   static void pass(Operator* next, Entry& entry, Batch& batch);
 
  protected:
-  // Takes from the settings what all operators have.
+  // Reads the settings that all operators share.
   Operator(Settings& settings, std::string_view type)
       : type_(type), id_(settings.text("id", type)), outputs_(settings.texts("output")) {}
-  // Further operators get records of their own.
+  // Passes the record to all next operators. Each but the last gets a copy.
   void pass(Entry& entry, Batch& batch) const {
     for (size_t i = 0; i + 1 < next_.size(); ++i) {
       Entry copy = keep_entry(entry, batch.scratch);
@@ -104,7 +104,7 @@ struct OperatorContext {
   Logger logger;
   MemoryBudget* memory = nullptr;
   OperatorFailures* failures = nullptr;
-  // It gathers what only `validate --strict` reports, and is used only while operators are created.
+  // Collects findings that only `validate --strict` reports. It is used only during creation.
   std::vector<std::string>* findings = nullptr;
   const outgoing::StoredData* stored = nullptr;
 };
@@ -126,7 +126,7 @@ class Transformer : public Operator {
   Transformer(Settings& settings, std::string_view type, const OperatorContext& around);
 
   virtual Result<> transform(Entry& entry, Scratch& scratch) = 0;
-  // Only for those whose condition holds.
+  // Is called only for records that meet the operator's condition.
   virtual void work(Entry& entry, Batch& batch) {
     if (const auto done = transform(entry, batch.scratch); !done)
       return handle(done.error(), entry, batch);

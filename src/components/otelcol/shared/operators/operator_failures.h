@@ -11,10 +11,10 @@
 
 namespace alloy::otelcol::operators {
 
-// From any thread.
+// All methods may be called from any thread.
 class OperatorFailures {
  public:
-  // `metrics` outlives it.
+  // `metrics` must outlive this object.
   explicit OperatorFailures(MetricRegistry& metrics) : metrics_(metrics) {}
 
   void note(const std::string& id, std::string_view error, std::string_view body) {

@@ -1,4 +1,4 @@
-// The types of operators, by what they are for.
+// The types of operators, grouped by purpose.
 #pragma once
 
 #include <span>
@@ -10,7 +10,7 @@ namespace alloy::otelcol::operators {
 
 struct OperatorType {
   std::string_view name;
-  // Errors are in the settings.
+  // Creates the operator. Errors are recorded in `settings`.
   OperatorPointer (*make)(Settings& settings, const OperatorContext& around);
 };
 

@@ -16,7 +16,7 @@
 namespace alloy::otelcol::operators {
 namespace {
 
-// The members have the names and the order of the Collector's.
+// The JSON members have the same names and order as in the OpenTelemetry Collector.
 std::string json_line_of(const Entry& entry) {
   std::string line;
   const auto add = [&](std::string_view name, const AnyValue& value) {
@@ -63,7 +63,7 @@ TemplateValue for_template(const AnyValue& value) {
 
 TemplateValue for_template(Entry& entry) {
   const auto time = [](uint64_t unix_ns) {
-    constexpr int64_t year_one = -62'135'596'800;  // It stands for an unknown time in Go.
+    constexpr int64_t year_one = -62'135'596'800;  // Go's zero time, which means "unknown".
     constexpr uint64_t second = 1'000'000'000;
     return TemplateValue::time({unix_ns == 0 ? year_one : static_cast<int64_t>(unix_ns / second),
                                 static_cast<int32_t>(unix_ns % second)});
@@ -111,7 +111,7 @@ class StandardOutput final : public OutputOperator {
   Result<> write(Entry& entry) override {
     TRY(const auto output, StreamOutput::open("stdout"));
     const std::string line = json_line_of(entry);
-    // The log may go there too, and shows references instead of their values.
+    // The program's log may share this output, and it shows references in place of their values.
     return output->write(around().stored != nullptr ? around().stored->masked(line) : line);
   }
 };

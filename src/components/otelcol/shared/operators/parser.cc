@@ -7,7 +7,7 @@
 namespace alloy::otelcol::operators {
 namespace {
 
-// A reader whose settings are an object of their own, if they are there.
+// Creates a reader from the nested settings object `name`, if that exists.
 template <class Reader, class... More>
 void read_inner(Settings& settings, std::string_view name, std::optional<Reader>& into,
                 More&&... more) {
@@ -41,7 +41,7 @@ Result<> Parser::transform(Entry& entry, Scratch& scratch) {
   TRY(to_.set(entry, parsed, scratch));
   if (body_)
     if (const AnyValue* body = body_->get(entry, scratch)) entry.body = *body;
-  // Each of them is tried, whatever the others say.
+  // Each reader is tried even if an earlier one has failed.
   Result<> done;
   const auto read = [&](const auto& reader, std::string_view name) {
     if (!reader) return;

@@ -14,7 +14,7 @@ class Parser : public Transformer {
 
   // Parses the value of the field.
   virtual Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) = 0;
-  // For those that have more to do once the fields are set.
+  // A parser overrides this if it has more to do once the fields are set.
   virtual Result<> finish(Entry&, Scratch&) { return {}; }
 
   Result<> transform(Entry& entry, Scratch& scratch) override;
@@ -30,7 +30,7 @@ class Parser : public Transformer {
  private:
   Field from_;
   Field to_;
-  std::optional<Field> body_;  // Becomes the body afterwards.
+  std::optional<Field> body_;  // This field becomes the body after parsing.
   std::optional<TimeReader> time_;
   std::optional<SeverityReader> severity_;
   std::optional<TraceReader> trace_;

@@ -109,7 +109,7 @@ class RegexParser final : public Parser {
  public:
   RegexParser(Settings& settings, const OperatorContext& around)
       : Parser(settings, "regex_parser", around) {
-    settings.object("cache");  // Matching is fast enough without one.
+    settings.object("cache");  // `cache` is ignored, as matching is fast enough.
     const std::string pattern = settings.text("regex");
     if (pattern.empty()) {
       settings.refuse("missing required field 'regex'");
@@ -217,7 +217,8 @@ class CsvParser final : public Parser {
   ottl::CsvQuotes quotes_ = ottl::CsvQuotes::strict;
   std::vector<std::string> names_;
   Mutex mutex_;
-  std::vector<std::string> record_names_ GUARDED_BY(mutex_);  // They come from the attribute.
+  // The names from the header attribute.
+  std::vector<std::string> record_names_ GUARDED_BY(mutex_);
 };
 
 class KeyValueParser final : public Parser {
@@ -261,7 +262,7 @@ class UriParser final : public Parser {
     net::Url url;
     if (text.starts_with('?')) {
       url.query = text.substr(1);
-      // Behind a path, malformed parameters are left out. Here they would be all that there is.
+      // Malformed parameters after a path are skipped. A bare query has nothing else, so it fails.
       if (text.contains(';')) return fail("invalid semicolon separator in query");
       TRY(net::unescape_query(url.query));
     } else if (text == "*") {

@@ -21,7 +21,7 @@ Recombiner::Recombiner(const Operator& owner, RecombineSettings settings,
 void Recombiner::pass_on(Joiner::Group& group, Batch& batch) {
   JoinedText joined = joiner_.take(group);
   Entry entry = keep_entry(group.head.entry, batch.scratch);
-  // It can be set: it was read from there.
+  // Setting the field can't fail, because the text was read from that field.
   (void)settings_.field.set(
       entry, AnyValue::text(batch.scratch.keep(std::string_view(joined.text))), batch.scratch);
   group.head = {};

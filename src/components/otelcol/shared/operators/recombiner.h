@@ -1,4 +1,4 @@
-// Puts records together that belong to one: lines of a stack trace, or parts of a long line.
+// Joins log records that belong together: lines of a stack trace, or parts of a long line.
 #pragma once
 
 #include <functional>
@@ -15,17 +15,17 @@ namespace alloy::otelcol::operators {
 
 struct RecombineSettings {
   Field field = Field::body();                       // The field that is combined.
-  std::string between = "\n";                        // and what stands between.
+  std::string between = "\n";                        // The separator between joined texts.
   Field source = Field::attribute("log.file.path");  // Records of different sources stay apart.
-  std::optional<Field> stream;  // So do those of different streams of one source.
-  bool matches_first = false;   // A match is the first one of its group, rather than the last.
+  std::optional<Field> stream;  // Different streams of one source also stay apart.
+  bool matches_first = false;   // If set, a matching record begins a group. Otherwise it ends one.
   bool keeps_newest = false;    // Decides whether the other fields come from the last record.
-  size_t entries_max = 1000;    // 0: no limit.
+  size_t entries_max = 1000;    // 0 means no limit on the records per group.
   size_t unmatched_max = 100;  // The maximum number of records in a group without a match; 0: none.
   size_t sources_max = 1000;
-  int64_t bytes_max = 0;  // 0: joined_bytes_max.
+  int64_t bytes_max = 0;  // 0 means the default, joined_bytes_max.
   Duration timeout = 5s;
-  bool has_marked_ends = false;  // As in JoinLimits.
+  bool has_marked_ends = false;  // See the same field in JoinLimits.
 };
 
 class Recombiner {

@@ -12,7 +12,7 @@
 namespace alloy::otelcol::operators {
 namespace {
 
-// "1.5KiB": binary units count in 1024, decimal ones in 1000.
+// Parses a size such as "1.5KiB". Binary units are powers of 1024, and decimal ones of 1000.
 std::optional<int64_t> parse_operator_size(std::string_view text) {
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);

@@ -23,15 +23,15 @@ class Settings {
   std::string text(std::string_view name, std::string_view usual = "");
   bool flag(std::string_view name, bool usual = false);
   int64_t integer(std::string_view name, int64_t usual);
-  // "5s", or a number of nanoseconds.
+  // Reads a duration, given as a text such as "5s" or as a number of nanoseconds.
   Duration duration(std::string_view name, Duration usual);
-  // "1MiB", "1.5kB" or a number of bytes.
+  // Reads a size, given as a text such as "1MiB" or "1.5kB", or as a number of bytes.
   int64_t bytes(std::string_view name, int64_t usual = 0);
-  // A list, or a text with commas.
+  // Reads several texts, given as a list or as one text with commas.
   std::vector<std::string> texts(std::string_view name);
   std::optional<Field> field(std::string_view name, FieldRoots roots = FieldRoots::only_body);
   Field field(std::string_view name, const Field& usual, FieldRoots roots = FieldRoots::only_body);
-  // One that has to be there.
+  // Reads a required field setting.
   Field wanted_field(std::string_view name, FieldRoots roots = FieldRoots::only_body);
   // Returns an object, or null if it doesn't exist.
   ObjectPointer object(std::string_view name);

@@ -107,7 +107,7 @@ int64_t SyslogParser::time_of_stamp(int64_t time_ns) const {
   const int64_t seconds = floor_divide(time_ns, second_ns);
   time_ns += (zone_->to_unix(seconds) - seconds) * second_ns;
   if (time_ns <= clock_.wall().time_since_epoch().count() + week_ns) return time_ns;
-  // It is of last year: no message is that far ahead.
+  // The message must be from last year, since none is dated more than a week ahead.
   CivilDate date = civil_from_days(floor_divide(seconds, 86'400));
   const int64_t of_year = days_from_civil(date.year, date.month, date.day) -
                           days_from_civil(date.year - 1, date.month, date.day);
@@ -119,7 +119,7 @@ Result<AnyValue> SyslogParser::parse(const AnyValue& value, Scratch& scratch) {
   if (counts_octets_) TRY(take_length(text));
   if (!trailer_.empty() && text.ends_with(trailer_)) text.remove_suffix(trailer_.size());
   const bool has_priority = text.starts_with('<') || !allows_no_priority_ || counts_octets_;
-  std::string prefixed;  // Texts of the message lie in it.
+  std::string prefixed;
   if (!has_priority && protocol_ != Protocol::none) {
     prefixed = "<0>" + std::string(text);
     text = scratch.keep(std::string_view(prefixed));

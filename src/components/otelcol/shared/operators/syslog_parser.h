@@ -16,7 +16,7 @@ class SyslogParser final : public Parser {
 
   enum class Protocol : uint8_t { rfc5424, rfc3164, none };
 
-  // Takes the length in front, which RFC 6587 has, off the text.
+  // Removes the length prefix of RFC 6587 from the text.
   Result<> take_length(std::string_view& text) const;
   // RFC 3164 has times without a year and a zone.
   int64_t time_of_stamp(int64_t time_ns) const;

@@ -51,7 +51,7 @@ class Add final : public Transformer {
   }
 
   Field field_;
-  std::optional<Value> value_;  // Without one, each record is a failure, as in Grafana Alloy.
+  std::optional<Value> value_;  // If it is missing, every record fails, as in Grafana Alloy.
   std::optional<Expression> expression_;
 };
 
@@ -93,7 +93,7 @@ class Remove final : public Transformer {
   Field field_;
 };
 
-// Keeps some fields; of what they belong to (body, attributes, resource) nothing else stays.
+// Keeps the listed fields, and removes all others from the same body, attributes or resource.
 class Retain final : public Transformer {
  public:
   Retain(Settings& settings, const OperatorContext& around)
@@ -130,7 +130,7 @@ class Retain final : public Transformer {
   bool keeps_resource_ = false;
 };
 
-// Puts what a map has into the map around it.
+// Moves the members of a map into its parent map.
 class Flatten final : public Transformer {
  public:
   Flatten(Settings& settings, const OperatorContext& around)
@@ -156,7 +156,7 @@ class Flatten final : public Transformer {
   Field field_;
 };
 
-// Makes a list a map: its elements get the keys, in order.
+// Turns a list into a map by giving its elements the configured keys, in order.
 class AssignKeys final : public Transformer {
  public:
   AssignKeys(Settings& settings, const OperatorContext& around)
@@ -260,7 +260,7 @@ class SanitizeUtf8 final : public Transformer {
     if (!found->is(AnyKind::text)) return fail("sanitize_utf8: the field is no text");
     if (is_utf8(found->as_text())) return {};
     std::string valid;
-    bool was_valid = true;  // Invalid bytes in a row become one mark.
+    bool was_valid = true;  // A run of invalid bytes becomes one replacement character.
     for (std::string_view rest = found->as_text(); !rest.empty();) {
       const std::string_view before = rest;
       const char32_t code_point = next_code_point(rest);

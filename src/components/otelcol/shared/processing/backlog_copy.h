@@ -1,4 +1,4 @@
-// Tells a component with totals that a batch passes it twice, since a queue has divided a backlog.
+// Tells a component that keeps totals when a batch is a second copy from a divided backlog.
 #pragma once
 
 #include <algorithm>

@@ -17,8 +17,8 @@ namespace {
 constexpr size_t halved_parts_max = 16;
 constexpr int further_halvings_max = 16;
 
-// Only the edge in front of the component that refuses may halve. Behind an earlier one, other
-// components may have taken the whole.
+// Only the component directly before the refusing one may halve a batch. Further upstream, other
+// outputs may already have taken the whole batch.
 bool is_too_large(const Result<>& taken) {
   return !taken && taken.error().is_too_large() && !taken.error().refused_items();
 }
@@ -95,7 +95,7 @@ Result<> halve_if_too_large(Result<> taken, Receiver<otlp::Batch>& next, const o
   RestOfBatch rest(is_of_client(batch) ? batch.delivery.get() : nullptr);
   if (may_halve) taken = receive_halves(next, batch, 1, halving, rest);
   if (taken || taken.error().kind() != ErrorKind::invalid) return taken;
-  // The number of a half gives way to that of the whole.
+  // The message's count of refused items is that of one half, so it is replaced by the total.
   constexpr std::string_view before_number = "; items that were not passed on: ";
   const std::string_view why = taken.error().message();
   std::string message = fmt::format("{}{}{}", why.substr(0, why.find(before_number)), before_number,

@@ -17,8 +17,8 @@ inline Result<> check_connector_output(const OutputArguments& output) {
 // are encoded. So a connector that has this many encodes them before it begins the next metric.
 inline size_t decoded_points_max() { return otlp::RequestBudget::memory_base() / 4096; }
 
-// Ends the work on a batch that no budget has ended. Unlike the ceiling of a visit in
-// EditedBatch, this one also holds while the points are made and encoded.
+// Runs `work` under a memory ceiling, in case no budget stops it. Unlike the ceiling in
+// EditedBatch, this one also covers creating and encoding the points.
 Result<otlp::Part> within_working_memory(const otlp::Batch& batch,
                                          const std::function<Result<otlp::Part>()>& work);
 

@@ -1,4 +1,4 @@
-// The component of those that take batches of one kind and make others of them, at once.
+// A component that converts batches of one kind to another kind synchronously.
 //
 //   class Converter final : public ExportedReceiver<LogBatch> {
 //    public:

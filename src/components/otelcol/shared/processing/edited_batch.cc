@@ -13,7 +13,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// Larger batches are rare, and their memory is worth more than the time.
+// Buffers of larger batches aren't reused: they are rare, and the memory matters more than time.
 constexpr size_t reused_batch_bytes_max = 1 << 20;
 
 size_t saturated_less(size_t bytes, size_t less) { return bytes - std::min(bytes, less); }
@@ -69,7 +69,7 @@ EditedBatch::EditedBatch(const otlp::Batch& batch, Clock& clock)
 
 EditedBatch::~EditedBatch() {
   if (changed_.use_count() == 1) room_->encoded = std::move(*changed_);
-  constexpr size_t idle_max = 4;  // Batches within batches: several processors in a row.
+  constexpr size_t idle_max = 4;  // Chained processors each use a buffer at the same time.
   if (batch_.encoded.size() > reused_batch_bytes_max || idle_rooms().size() >= idle_max ||
       room_->encoded.capacity() > 2 * reused_batch_bytes_max) {
     return;
@@ -81,7 +81,7 @@ EditedBatch::~EditedBatch() {
 
 Result<> EditedBatch::rewrite(ottl::Level level, const ottl::Telemetry::Visit& visit,
                               const otlp::UsedFields* used) {
-  // Freeing copies the batch, so it has to gain at least as much.
+  // Freeing scratch memory copies the batch, so it must free at least the batch's size.
   constexpr size_t freed_bytes_min = 8 << 20;
   ottl::Progress progress{.scratch_bytes = freeable_bytes_,
                           .scratch_bytes_max = std::max(freed_bytes_min, batch_.encoded.size())};
@@ -129,7 +129,7 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
     if (budget_.is_exceeded()) TRY(budget_.check());
     return visit(item);
   };
-  // The budget is only asked between items, and the work on one of them can multiply too.
+  // The budget is only checked between items, and the work on a single item can also explode.
   const size_t held = scratch().bytes();
   const size_t bytes_max =
       saturated_less(scratch_max, held) + bytes_of_share({.parts = 8, .bytes_max = scratch_max});
@@ -149,7 +149,7 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
   return data_error(batch_, visited->error().message());
 }
 
-// The next components work while this object lives, so a row of them would add up their memory.
+// The next components run while this object lives, so chained processors would add up memory.
 void EditedBatch::free_if_large() {
   const bool has_grown = changed_ && changed_->size() > 2 * reused_batch_bytes_max;
   if (batch_.encoded.size() <= reused_batch_bytes_max && !has_grown) return;
@@ -163,7 +163,7 @@ Result<otlp::Batch> EditedBatch::result() && {
     free_if_large();
     return batch_;
   }
-  // An exporter may go on using it after the call, which saves a copy.
+  // The buffer is shared, so that an exporter can keep it after the call without a copy.
   changed_ = std::make_shared<std::string>(std::move(room_->encoded));
   std::string& encoded = *changed_;
   encoded.clear();

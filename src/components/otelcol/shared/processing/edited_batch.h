@@ -37,7 +37,7 @@ class EditedBatch {
   // without bytes (see Offer::Terms::spare).
   using Next = std::function<Result<>(const otlp::Batch& batch, otlp::Batch* spare)>;
   Result<size_t> pass_to(const Next& next) &&;
-  // For what a component makes of the batch besides.
+  // Returns the budget, for other output that a component derives from the batch.
   otlp::RequestBudget& budget() { return budget_; }
   Scratch& scratch() { return room_->scratch; }
 
@@ -46,8 +46,8 @@ class EditedBatch {
     Scratch scratch;
     std::string encoded;
   };
-  // What earlier batches of this thread have left. Taking fresh memory from the system for each
-  // batch would take longer than filling it.
+  // Returns the buffers that earlier batches of this thread have left for reuse. Getting fresh
+  // memory from the system for each batch would take longer than filling it.
   static std::vector<std::unique_ptr<Room>>& idle_rooms();
   static std::unique_ptr<Room> take_room();
   Result<> walk(ottl::Level level, const ottl::Telemetry::Visit& visit, ottl::Hollow hollow,
@@ -59,12 +59,12 @@ class EditedBatch {
   Clock& clock_;
   otlp::RequestBudget budget_;
   std::unique_ptr<Room> room_;
-  const size_t reused_scratch_bytes_;  // An earlier batch has taken them from the system.
+  const size_t reused_scratch_bytes_;  // Scratch bytes that an earlier batch allocated.
   ottl::Telemetry telemetry_;
-  std::shared_ptr<std::string> changed_;    // What result() has encoded.
+  std::shared_ptr<std::string> changed_;    // The bytes that result() has encoded.
   std::shared_ptr<std::string> rewritten_;  // If it is set, the telemetry borrows these bytes.
   size_t freeable_bytes_ = 0;
-  size_t freed_bytes_ = 0;  // A part of them still counts, since the limit also bounds the time.
+  size_t freed_bytes_ = 0;  // Freed bytes partly count, since the limit also bounds the time.
 };
 
 }  // namespace alloy::otelcol

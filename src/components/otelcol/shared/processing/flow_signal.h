@@ -1,4 +1,4 @@
-// What the components of OpenTelemetry share in keeping their flow counters (base/flow.h).
+// Helpers for the flow counters of OpenTelemetry components (base/flow.h).
 #pragma once
 
 #include "base/flow.h"

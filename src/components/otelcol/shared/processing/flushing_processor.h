@@ -46,7 +46,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
       const EitherStop pause(stop, updated_.get_token());
       const Duration left = interval() - (clock.steady() - flushed);
       if (co_await clock.sleep(left, pause.token()) != Wake::elapsed) continue;
-      // What isn't flushed stays in its series, where it takes no more room.
+      // While the output is blocked, unflushed data stays in its series and needs no extra memory.
       if (!this->held().is_blocked(this->held().begin_round())) flush(Flush::regular);
       flushed = clock.steady();
     }
@@ -56,7 +56,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
   void send_held() final { flush(Flush::last); }
 
   std::atomic<bool> joins_senders_ = false;
-  StopSource updated_;  // Asked to stop by the next update.
+  StopSource updated_;  // The next update stops it, which ends the pause.
 };
 
 }  // namespace alloy::otelcol

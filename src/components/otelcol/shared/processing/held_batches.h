@@ -11,10 +11,10 @@
 
 namespace alloy::otelcol {
 
-// Not safe for several threads.
+// This class isn't thread-safe.
 class HeldBatches {
  public:
-  // Keeps a copy; false if there is no room.
+  // Keeps a copy of the batch. Returns false if there is no room.
   bool hold(const otlp::Batch& batch) {
     if (bytes_ + batch.encoded.size() > bytes_max) return false;
     bytes_ += batch.encoded.size();
@@ -23,7 +23,7 @@ class HeldBatches {
                      .way = batch.delivery ? batch.delivery->way() : 0});
     return true;
   }
-  // All of them, to be passed on without a lock.
+  // Removes and returns all held batches, so that they can be passed on without a lock.
   HeldBatches take() { return std::exchange(*this, HeldBatches()); }
   // If a batch is refused, a waiting sender gets the error. Otherwise, it is logged.
   void pass_on(const auto& pass, const Logger& logger) {

@@ -1,6 +1,6 @@
-// The output of a processor whose clients have their answer long before their data goes on, so that
-// nobody else would send it again. What it makes goes through a queue, like the batches of the
-// batch processor. While no output takes anything, the processor refuses new input that can wait.
+// The output of a processor that answers its clients long before it passes their data on, so that
+// no client would resend it. The data goes through a queue, as in the batch processor. While no
+// output takes anything, the processor refuses new input that can wait.
 #pragma once
 
 #include <atomic>
@@ -16,17 +16,17 @@ namespace alloy::otelcol {
 // Its functions are called from any thread.
 class HeldOutput final : private SendingObserver {
  public:
-  // `component` outlives it. `send_held` is called on its strand before another tenant or account
-  // takes the place of one, since what the processor holds belongs to the former one.
+  // `component` must outlive this object. `send_held` is called on its strand before the tenant or
+  // account changes, since the data that the processor holds belongs to the old one.
   HeldOutput(const Options& component, otlp::Signal signal, std::function<void()> send_held);
 
   void set_consumers(const std::vector<ConsumerPointer>& consumers);
   // `sender` is from otlp::encode_client().
   void send(std::shared_ptr<std::string> encoded, size_t items, const std::string& sender);
-  // Fails with the kind `full` while the outputs take nothing of the sender, unless that would hold
-  // up other outputs of the input's source.
+  // Fails with kind `full` while the outputs take none of this sender's data, unless refusing would
+  // hold up other outputs of the input's source.
   Result<> check_room(Delivery* input, std::string_view sender) const;
-  // Returns `beyond_size` if such input has come since the last call, and so has to be passed on.
+  // Returns `beyond_size` if input that must exceed the queue's size has come since the last call.
   Admit begin_round() const { return admitted_.exchange(Admit::within_size); }
   // While this is true, the processor should make no more.
   bool is_blocked(Admit admit) const { return queue_.is_backed_up(admit, std::nullopt); }

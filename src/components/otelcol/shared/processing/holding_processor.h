@@ -15,7 +15,7 @@ namespace alloy::otelcol {
 template <class Arguments>
 class HoldingProcessor : public Processor<Arguments> {
  public:
-  // It makes telemetry of this signal, traces or metrics.
+  // `made` is the signal that the processor produces: traces or metrics.
   HoldingProcessor(const Options& options, otlp::Signal made)
       : Processor<Arguments>(options),
         made_(made),
@@ -44,13 +44,13 @@ class HoldingProcessor : public Processor<Arguments> {
   }
 
  protected:
-  // Takes a batch of the input, which isn't refused for lack of room. From any thread.
+  // Takes an input batch that has passed the check for room. May be called from any thread.
   virtual Result<> hold(const otlp::Batch& batch) = 0;
   // Sends what is due, until it is asked to stop.
   virtual Task<Result<>> work(StopToken stop) = 0;
-  // Sends everything that it still has.
+  // Sends everything that the processor still holds.
   virtual void send_rest() = 0;
-  // The same, but it goes on afterwards.
+  // Sends everything that the processor holds, like send_rest(), but it keeps running afterwards.
   virtual void send_held() = 0;
 
   // `sender` is from sender_of().

@@ -25,7 +25,7 @@ void append_number(std::string& out, const auto& number) {
 
 void append_pairs(std::string& out, const Attributes& attributes);
 
-// Each kind has a mark in front, and lists and maps one behind them.
+// Each value begins with a byte for its type. Lists and maps also end with a marker byte.
 void append_value(std::string& out, const AnyValue& value) {
   switch (value.kind()) {
     case AnyKind::none:
@@ -86,7 +86,7 @@ uint64_t fnv_of(std::initializer_list<std::string_view> texts,
   return value;
 }
 
-// The type's number, whether it only rises, and its temporality, a byte each.
+// Encodes the metric's type, monotonicity and temporality as one byte each.
 std::string kind_of(const otlp::Metric& metric) {
   const auto type = otlp::type_of(metric);
   bool is_monotonic =

@@ -8,9 +8,9 @@
 
 namespace alloy::otelcol {
 
-// 16 bytes, whatever the order of the attributes is.
+// Returns a hash of 16 bytes that doesn't depend on the order of the attributes.
 std::string hash_of(const otlp::Attributes& attributes);
-// "resource/1f2e…"
+// Returns the resource's identity in the form "resource/1f2e…".
 std::string resource_identity(const otlp::Resource& resource);
 
 // Identifies a stream level by level, so that a resource isn't read again for each of its points.
@@ -19,7 +19,7 @@ class StreamIdentity {
   explicit StreamIdentity(const otlp::Resource& resource);
   StreamIdentity in(const otlp::Scope& scope) const;
   StreamIdentity in(const otlp::Metric& metric) const;
-  // "stream/1f2e…"
+  // Returns the identity of the point's stream in the form "stream/1f2e…".
   std::string of_point(const otlp::Attributes& point) const;
 
  private:

@@ -80,7 +80,7 @@ void ItemCounts::add_duration(otlp::Signal signal, std::chrono::steady_clock::du
 
 std::unexpected<Error> count_rejection(MetricRegistry& metrics, otlp::Signal signal, size_t items,
                                        Error error) {
-  // The halves may still be taken. Those that are refused for good count then.
+  // A batch that will be retried in halves isn't counted yet. Halves count when finally refused.
   if (error.is_too_large() && !error.refused_items() && Offer::terms().may_be_halved)
     return std::unexpected(std::move(error));
   const char* reason = error.is_too_large()                 ? "too_large"

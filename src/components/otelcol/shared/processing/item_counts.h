@@ -29,7 +29,7 @@ class ItemCounts {
   void add_duration(otlp::Signal signal, std::chrono::steady_clock::duration duration);
 
  private:
-  // Those of a signal exist from its first batch on.
+  // The metrics of a signal are created with its first batch.
   struct Metrics {
     std::once_flag once;
     Counter* incoming = nullptr;
@@ -39,7 +39,7 @@ class ItemCounts {
   const Metrics& metrics(otlp::Signal signal);
 
   MetricRegistry& registry_;
-  std::string processor_;  // "filter/otelcol.processor.filter.f"; empty if it isn't counted.
+  std::string processor_;  // Like "filter/otelcol.processor.filter.f"; empty if not counted.
   std::array<Metrics, otlp::signal_count> metrics_;
 };
 

@@ -118,7 +118,7 @@ struct MatchArguments {
   }
 };
 
-// A value of the configuration as one of telemetry; texts are borrowed.
+// Converts a configuration value to an OTLP value, which borrows the texts.
 otlp::AnyValue any_value_of(const Value& value, Scratch& scratch);
 
 class ItemMatcher {
@@ -128,7 +128,7 @@ class ItemMatcher {
 
   // Tells whether the span, log record or metric in the context meets all conditions.
   bool matches(ottl::Context& context) const;
-  // Adds the fields of spans or log records that it looks at.
+  // Adds the fields of spans or log records that the matcher reads to `used`.
   void add_to(otlp::UsedFields& used, otlp::Signal signal) const;
 
  private:

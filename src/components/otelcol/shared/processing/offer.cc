@@ -40,7 +40,7 @@ size_t Offer::small_work_bytes_max() {
 void Offer::wait_for_turn() {
   if (innermost_offer == nullptr || std::exchange(innermost_offer->has_waited_, true)) return;
   innermost_offer->turn_.emplace(MemoryTurn::exclusive);
-  // The allocator keeps what the last turn has freed for the thread that had it.
+  // The allocator keeps freed memory for the thread that had the last turn, so the heap is trimmed.
   if (resident_bytes() > otlp::RequestBudget::memory_limit() / 2) trim_heap();
 }
 

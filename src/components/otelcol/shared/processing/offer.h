@@ -1,6 +1,6 @@
 // Describes the call in which a component is offered a batch, for the code that runs inside it.
 //
-// The memory for a request is reserved by its size. Work that makes far more of it takes turns, so
+// Memory for a request is reserved by its size. Work that needs far more memory takes turns, so
 // that requests which fit one by one also fit when they come together.
 #pragma once
 
@@ -45,7 +45,7 @@ class Offer {
   // Returns the memory that the work on the batch may take before it has to wait_for_turn().
   // Without a memory limit, no work takes turns.
   static size_t bytes_without_turn();
-  // Returns the same, also if the offer has its turn already.
+  // Like bytes_without_turn(), but regardless of whether the offer already has its turn.
   static size_t small_work_bytes_max();
   // The turn lasts until the offer ends, so it also covers the work of the next components.
   static void wait_for_turn();
@@ -65,7 +65,7 @@ void encode_in_turn(const auto& telemetry, std::string& out, size_t bytes_max) {
   if (out.size() <= small_max || small_max == bytes_max) return;
   std::string().swap(out);
   Offer::wait_for_turn();
-  // A text that grows exists twice for a moment, while pages that aren't written take no memory.
+  // A growing string briefly exists twice, whereas reserved but unwritten pages take no memory.
   const size_t expected_max = std::min<uint64_t>(bytes_max, otlp::RequestBudget::memory_limit());
   out.reserve(expected_max + expected_max / 8);
   telemetry.append_to(out, bytes_max);

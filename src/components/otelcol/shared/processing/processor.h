@@ -38,7 +38,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
 
   // Called before anything else and whenever the arguments change, while batches may be coming.
   virtual Result<> configure(const Arguments& arguments) = 0;
-  // Called after that, on the strand of run(), in this order.
+  // The next two methods are called after configure(), in this order, on the strand of run().
   virtual void set_outputs(const OutputArguments& output) { outputs_.set(output); }
   virtual void on_configured() {}
   // Tells whether telemetry of a signal has somewhere to go. Other telemetry is refused, because it
@@ -51,15 +51,15 @@ class Processor : public ExportedReceiver<otlp::Batch> {
     ExportedReceiver::close();
     const WriteLock everybody_left(counting_);
   }
-  // For processors that keep telemetry or wait: until asked to stop. By then all is to be passed
-  // on.
+  // Processors that hold telemetry or wait override this. It runs until it is asked to stop, and
+  // must pass everything on before it returns.
   virtual Task<> run(StopToken stop) {
     Event never;
     co_await never.wait(std::move(stop));
   }
   // Returns the debug information that the API shows. Thread-safe.
   virtual std::optional<Described> debug_info() const { return std::nullopt; }
-  // Returns what it and the next components use of the sender's identity. Thread-safe.
+  // Returns the parts of the client's identity that this and later components use. Thread-safe.
   virtual otlp::ClientKeys client_keys() const {
     otlp::ClientKeys keys = outputs_.client_keys(otlp::Signal::traces);
     keys.add(outputs_.client_keys(otlp::Signal::metrics));
@@ -74,7 +74,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
 
  protected:
   const Options& options() const { return options_; }
-  // Hands a batch on. One that is kept or changed keeps the delivery of what it came from.
+  // Passes a batch on. A held or changed batch must keep the delivery of the original.
   Result<> pass(const otlp::Batch& batch) { return pass(batch, nullptr); }
   // Hands on the result of an edit, and returns its number of items. Afterwards, the batch that was
   // edited may have no bytes any more.
@@ -98,7 +98,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
  private:
   using SteadyClock = std::chrono::steady_clock;
 
-  // What has happened in the next components during the current batch of this thread.
+  // The time spent in downstream components for this thread's batch, and whether they failed.
   struct Outside {
     SteadyClock::duration time{};
     bool has_failed = false;
@@ -118,7 +118,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
 
 template <class ArgumentsType>
 Result<> Processor<ArgumentsType>::receive_input(const otlp::Batch& batch) {
-  // The second look closes the gap before the lock, and the first keeps close() from starving.
+  // The check under the lock avoids a race, and the check before it keeps close() from starving.
   if (this->is_closed()) return this->receive(batch);
   const ReadLock inside(counting_);
   if (this->is_closed()) return this->receive(batch);

@@ -11,7 +11,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// This is more than an exporter sends side by side by default. Its queue gets what is beyond.
+// This limit exceeds an exporter's default concurrency. The exporter's queue takes the excess.
 constexpr int64_t sends_at_once = 16;
 
 // Passes requests on, and notes if the last one only went to full queues whose backends are down.
@@ -45,7 +45,7 @@ class OutputSender final : public RequestSender {
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     auto refusal = co_await deliver(next_, request.as_stored_batch(), std::move(stop), request.kept,
                                     std::move(request.taken), request.admit);
-    // Queues delete data for the sake of a working output, so this one must not pass for one.
+    // Queues delete data to keep a working output going, so a dead end must not seem to be working.
     if (request.left_out != nullptr) request.left_out->is_dead_end = next_->is_dead_end();
     if (!refusal || !refusal->is_permanent || request.left_out == nullptr) co_return refusal;
     const size_t refused = refusal->refused_items;

@@ -22,7 +22,8 @@ class Regrouped {
         bytes_max_(budget.bytes_left()),
         root_(otlp::Lazy<otlp::Telemetry<Item>>::create(scratch)) {}
 
-  // The scope of the context, in a resource that has the given attributes besides its own.
+  // Returns the context's scope, within a copy of its resource that also has the `added`
+  // attributes.
   const otlp::Lazy<otlp::ScopeItems<Item>>& scope_for(const ottl::Context& context,
                                                       const otlp::Attributes& added = {}) {
     // Items that follow each other are mostly of one scope.
@@ -131,7 +132,7 @@ class Regrouped {
   std::map<otlp::Digest, otlp::Lazy<otlp::ScopeItems<Item>>> scopes_;
   std::map<Place, const otlp::Lazy<otlp::ScopeItems<Item>>*> places_;
   std::map<MetricPlace, otlp::Lazy<otlp::Metric>> metrics_;
-  Place last_place_;  // For which scope_for() gave last_.
+  Place last_place_;  // The place for which scope_for() returned `last_`.
   const otlp::Lazy<otlp::ScopeItems<Item>>* last_ = nullptr;
 };
 

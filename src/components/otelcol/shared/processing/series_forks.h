@@ -1,6 +1,6 @@
-// A divided backlog passes a processor once for the destinations that stay, and as a copy for one
-// that returns, in either order. Both are to give the same results. So each series forks where the
-// backlog begins, and the copy works on the fork.
+// A divided backlog passes a processor twice, in either order: once for the remaining destinations
+// and once, as a copy, for a destination that returns. Both passes must give the same results, so
+// the copy works on a fork of each series' state from the start of the backlog.
 #pragma once
 
 #include <numeric>
@@ -19,7 +19,7 @@ class SeriesForks {
         steps_(std::move(steps)),
         forks_(options.services.find<MemoryBudget>()) {}
 
-  // Calls `pass(batch)`, which makes the steps, and takes these back if the batch comes again.
+  // Calls `pass(batch)`, which updates the series, and undoes the updates if the batch is retried.
   Result<> attempt(otlp::Batch batch, const Outputs& outputs, SeriesTable<State>& table,
                    const auto& pass) {
     now_ = clock_.steady();
@@ -33,8 +33,8 @@ class SeriesForks {
     const auto begun = steps().begin(batch, changed, now_);
     return steps().end(begun, pass(batch), changed, now_);
   }
-  // Takes a series of the table, and returns the state on which its point of this time builds. Null
-  // says that there is no room, in both cases.
+  // Returns the state on which the point at `time` builds: the series' common state or its fork.
+  // Null, as `common` or as the result, means that there is no room.
   State* choose(const otlp::Digest& key, State* common, uint64_t time) {
     constexpr size_t forks_max = 1'000'000;
     if (common == nullptr || backlog_ == 0 || (!is_copy_ && common->backlog == backlog_))
@@ -60,7 +60,7 @@ class SeriesForks {
   SeriesSteps<State> steps_;
   SeriesSteps<State> fork_steps_;
   SeriesTable<State> forks_;
-  // These three describe the present batch.
+  // The following three members describe the current batch.
   SteadyTime now_;
   bool is_copy_ = false;
   uint64_t backlog_ = 0;

@@ -1,6 +1,6 @@
-// Tells a processor with state whose series it works on. A reload can put another tenant or account
-// behind it. That one must not get the former one's counts, and the former one's backlog needs its
-// own state if it returns.
+// Tells a stateful processor which tenant or account its series belong to. A reload can change that
+// owner. The new owner must not get the old one's counts, and the old one's backlog needs its own
+// state if that owner returns.
 #pragma once
 
 #include <algorithm>
@@ -18,8 +18,8 @@ class SeriesOwners {
   struct Owner {
     outgoing::OutputIdentity destinations = {};
     uint64_t number = 0;
-    // These are Unix nanoseconds, or 0. They say when the owner last took another one's place,
-    // and when another one last took its own.
+    // When this owner last replaced another, and when it was last replaced. Both are Unix
+    // nanoseconds, or 0.
     uint64_t came = 0;
     uint64_t left = 0;
   };
@@ -27,7 +27,7 @@ class SeriesOwners {
   explicit SeriesOwners(const Options& options)
       : stored_(options.services.find<outgoing::StoredData>()), clock_(options.clock) {}
 
-  // Is called before each batch, with whatever knows the destinations().
+  // Returns the current owner. Call it before each batch with an object that has destinations().
   const Owner& follow(const auto& outputs) {
     constexpr size_t owners_max = 16;
     if (stored_ == nullptr) return present();
@@ -55,8 +55,8 @@ class SeriesOwners {
   const Owner& present() const { return owners_.back(); }
 
  private:
-  // All outputs get the same points. So the series go on as long as one of them may have the same
-  // tenant and account as before: it would take a return to older totals for an increase.
+  // All outputs get the same points. So series continue while any output may keep its tenant and
+  // account, because its backend would take a return to older totals for an increase.
   static bool goes_on(const outgoing::OutputIdentity& former,
                       const outgoing::OutputIdentity& next) {
     for (const outgoing::DestinationIdentity& one : former) {
@@ -73,7 +73,7 @@ class SeriesOwners {
   Clock& clock_;
   std::optional<uint64_t> version_;
   uint64_t last_number_ = 0;
-  std::vector<Owner> owners_ = std::vector<Owner>(1);  // The last one is the present one.
+  std::vector<Owner> owners_ = std::vector<Owner>(1);  // The current owner is last.
 };
 
 }  // namespace alloy::otelcol

@@ -8,7 +8,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// The names of destinations are stored, and have always ended in that of the converter or the page.
+// Stored destination names have always ended in the name of the Prometheus converter or exporter.
 size_t count_prometheus_exporters(const OutputArguments& output) {
   std::set<std::string> exporters;
   for (const ConsumerPointer& consumer : output.metrics) {
@@ -33,8 +33,8 @@ SeriesShare::SeriesShare(const Options& component, const OutputArguments& output
                                        prometheus_series_bytes;
 }
 
-// Many series stop growing before all input is refused, whoever has the memory. A connector that
-// begins anew at each flush may come back to the size that it has had.
+// A large set of series stops growing before memory pressure refuses all input, whatever uses the
+// memory. A connector that resets at each flush may grow back to its earlier size.
 bool SeriesShare::is_used_up(size_t series, size_t further_bytes) {
   const size_t bytes = series * series_bytes_;
   if (bytes + further_bytes >= bytes_max_) return true;

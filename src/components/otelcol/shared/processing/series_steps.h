@@ -1,6 +1,6 @@
-// Processors that compare a point with the one before it remember the last one of each series. If a
-// batch is refused, or fails after it was taken, the same points come again and are to give the
-// same results: the series step back.
+// Processors that compare a point with its predecessor remember the last point of each series. If a
+// batch is refused or fails later, the same points come again and must give the same results. So
+// the changes to their series are rolled back.
 #pragma once
 
 #include <algorithm>
@@ -18,9 +18,9 @@
 namespace alloy::otelcol {
 
 struct LastPoint {
-  std::string encoded;   // Empty: there was none yet.
+  std::string encoded;   // Empty until the series has had a point.
   uint64_t time = 0;     // In Unix nanoseconds.
-  uint64_t backlog = 0;  // It is the same for the points of one divided backlog, and otherwise 0.
+  uint64_t backlog = 0;  // Identifies the divided backlog of the point, or is 0.
 
   size_t bytes() const { return encoded.size(); }
 };
@@ -35,7 +35,7 @@ class SeriesSteps {
     uint64_t time = 0;
     State before;
     uint64_t late_points = 0;
-    uint64_t point_time = 0;  // It is only for `on_step_back`.
+    uint64_t point_time = 0;  // Only `on_step_back` uses this time.
   };
   using Steps = std::vector<Step>;
   struct Attempt {
@@ -44,7 +44,7 @@ class SeriesSteps {
     size_t points = 0;
     std::shared_ptr<Steps> steps;
 
-    // Each attempt counts as some points, so that the list stays short.
+    // Each attempt weighs 100 points extra, so that the list of attempts stays short.
     size_t weight() const { return points + 100; }
   };
 
@@ -72,7 +72,7 @@ class SeriesSteps {
     return result;
   }
 
-  // Puts `next` in the place of `last`, which is returned, until the next step.
+  // Replaces `last` by `next`. Returns the old state, which stays valid until the next step.
   const State& step(const otlp::Digest& key, State& last, State next, uint64_t point_time = 0) {
     const uint64_t time = next.time;
     const uint64_t late_points = late_points_of(next);
@@ -121,7 +121,7 @@ class SeriesSteps {
     return 0;
   }
 
-  // Series that other batches have stepped on since then stay as they are.
+  // Undoes the steps, except in series that other batches have changed since.
   void take_back(Steps& steps, SeriesTable<State>& table, SteadyTime now) const {
     for (Step& step : std::views::reverse(steps)) {
       State* const last = table.find(step.key, now);

@@ -35,15 +35,15 @@ class SeriesKeys {
   otlp::Digest of_metric_;
 };
 
-// Series that nothing came of for some time are forgotten. Not safe for several threads. A `State`
-// that owns memory says how much with bytes(), since the sender of a point decides its size.
+// Series without points for some time are forgotten. The table isn't thread-safe. A `State` that
+// owns memory reports it with bytes(), since the sender of a point decides its size.
 template <class State>
 class SeriesTable {
  public:
   // `memory` is null where there is no budget.
   explicit SeriesTable(MemoryBudget* memory) : memory_(memory) {}
 
-  // Null if it is not there.
+  // Returns the state of the series, or null if the series is unknown.
   State* find(const otlp::Digest& key, SteadyTime now) {
     weigh_newest();
     const auto found = entries_.find(key);
@@ -52,14 +52,14 @@ class SeriesTable {
     by_age_.splice(by_age_.end(), by_age_, found->second);
     return &found->second->state;
   }
-  // Null if it is not there and there is no room.
+  // Returns null if the series is new and the table is full.
   State* find_or_add(const otlp::Digest& key, SteadyTime now, size_t size_max) {
     if (State* known = find(key, now)) return known;
     return is_full(size_max) ? nullptr : &add(key, now);
   }
-  // A new series takes the place of the one that nothing came of for longest, which is counted. If
-  // only memory is short, a live one stays, and the new one is counted and gets null. Series come
-  // in a cycle, so each would push out the next.
+  // In a full table, a new series replaces the one idle for longest, which is counted. If only
+  // memory is short, an active series stays, and the new one is counted and gets null: series come
+  // in a cycle, so each would evict the next.
   State* find_or_replace(const otlp::Digest& key, SteadyTime now, size_t size_max,
                          Counter& replaced) {
     constexpr Duration idle_min = std::chrono::minutes(5);
@@ -94,7 +94,7 @@ class SeriesTable {
   };
   using ByAge = std::list<Entry>;  // The least recently updated ones come first.
 
-  // A large table stops growing before memory is high. It would stay so, and all input be refused.
+  // A large table stops growing early, or memory would stay high and all input would be refused.
   bool is_full(size_t size_max) const {
     return entries_.size() >= size_max || (memory_ != nullptr && bytes_ > memory_->limit() / 16 &&
                                            memory_->is_at_least(MemoryLevel::tight));
@@ -122,7 +122,7 @@ class SeriesTable {
   static constexpr size_t entry_bytes_min = 256;
 
   MemoryBudget* const memory_;
-  size_t bytes_ = 0;  // This is the sum over all entries.
+  size_t bytes_ = 0;  // The total size of all entries.
   ByAge by_age_;
   std::unordered_map<otlp::Digest, typename ByAge::iterator, otlp::DigestHash> entries_;
 };

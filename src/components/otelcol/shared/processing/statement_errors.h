@@ -9,7 +9,7 @@
 
 namespace alloy::otelcol {
 
-// The texts are those of the arguments themselves; `about` says what they are for and has none.
+// Pass the arguments' own strings, not copies. `about` only gives their context and has no texts.
 std::vector<FieldError> find_errors(ottl::Source about, const std::vector<std::string>& statements,
                                     const std::vector<std::string>& conditions);
 
@@ -18,7 +18,7 @@ std::vector<FieldError> find_errors(ottl::Level level, const std::vector<std::st
 
 std::vector<FieldError> joined(std::vector<FieldError> first, std::vector<FieldError> second);
 
-// A signal that has items of the level.
+// Returns a signal that has items at this OTTL level.
 otlp::Signal signal_with(ottl::Level level);
 
 }  // namespace alloy::otelcol

@@ -30,7 +30,7 @@ class StatementProgram {
   // Logs the errors that don't keep a configuration from loading.
   void log_warnings(const Logger& logger) const;
 
-  // In the order in which they were added.
+  // Returns the signal's groups of statements in the order in which they were added.
   std::span<const Part> parts(otlp::Signal signal) const {
     return parts_[static_cast<size_t>(signal)];
   }
@@ -41,7 +41,7 @@ class StatementProgram {
   std::string errors_;
 };
 
-// The arguments have the `program`.
+// `Arguments` must have a member `program` with the compiled statements.
 template <class Arguments>
 class StatementProcessor : public Processor<Arguments> {
  public:

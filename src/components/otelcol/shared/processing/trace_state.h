@@ -19,9 +19,9 @@ inline constexpr uint64_t threshold_never = uint64_t{1} << 56;
 // Returns the threshold for a probability between 0 and 1, with this many hexadecimal digits after
 // leading zeros or f digits.
 uint64_t threshold_of(double probability, int precision);
-// "8" for a half: without the zeros at the end.
+// Formats a threshold in hexadecimal without trailing zeros, such as "8" for one half.
 std::string threshold_text(uint64_t threshold);
-// Nothing for what is no threshold.
+// Parses a sampling threshold. Returns nothing if the text is invalid.
 std::optional<uint64_t> parse_threshold(std::string_view text);
 // The lower 56 bits of a trace id; nothing without one.
 std::optional<uint64_t> randomness_of(std::string_view trace_id);
@@ -35,11 +35,11 @@ struct SamplingState {
   std::optional<uint64_t> threshold;
 
   static Result<SamplingState> parse(std::string_view trace_state);
-  // The whole trace state with these values.
+  // Returns the whole trace state, with the current randomness and threshold.
   std::string text() const;
 
  private:
-  std::vector<std::string> others_;   // Other parts of the same member, as "key:value".
+  std::vector<std::string> others_;   // Other "key:value" parts of the "ot" member.
   std::vector<std::string> members_;  // Members of other vendors.
 };
 

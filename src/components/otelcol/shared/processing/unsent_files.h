@@ -17,8 +17,8 @@ size_t move_unsent_files(const outgoing::QueuePlace& place, otlp::Signal signal,
                          const Options& component);
 
 struct UnsentBatch {
-  std::string output;                // The name of the consumer that it waits for.
-  std::vector<std::string> outputs;  // All outputs at that time.
+  std::string output;                // The consumer that the batch waits for.
+  std::vector<std::string> outputs;  // All outputs when the batch was stored.
   std::string sender;                // From otlp::encode_client().
   std::string encoded;
 };

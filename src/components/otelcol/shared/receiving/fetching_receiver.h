@@ -20,7 +20,7 @@ namespace alloy::otelcol {
 template <class Arguments, class Exports = NoExports>
 class FetchingReceiver : public ComponentWith<Arguments, Exports> {
  public:
-  // `type` is the name that Grafana Alloy's metrics have for it: "awss3".
+  // `type` is the receiver's name in Grafana Alloy's metrics, such as "awss3".
   FetchingReceiver(Options options, std::string_view type)
       : ComponentWith<Arguments, Exports>(std::move(options)), forwarder_(this->options(), type) {}
 
@@ -61,8 +61,8 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
   // As in Grafana Alloy, nothing is fetched if there are no receivers.
   bool has_output() const { return wanted_signals() != std::array<bool, otlp::signal_count>(); }
 
-  // Returns when the telemetry is durable or sent, or can't be for good; tries again what may pass.
-  // False if it was asked to stop before.
+  // Passes telemetry on, retrying temporary failures, until it is stored, sent or finally refused.
+  // Returns false if it was asked to stop before that.
   Task<bool> pass_on(otlp::Signal signal, std::string_view encoded, size_t items,
                      std::string_view transport, StopToken stop) {
     Backoff backoff(1s, 30s);
@@ -88,7 +88,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
 
   Forwarder forwarder_;
   Arguments arguments_;
-  StopSource session_;  // It stops the present call of receive().
+  StopSource session_;  // Stops the current call of receive().
   Event changed_;
 };
 

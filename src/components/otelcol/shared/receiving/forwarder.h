@@ -26,28 +26,27 @@ class Forwarder {
   // tenant has come in a load that may still change what the receiver fetches.
   bool awaits_reload(otlp::Signal signal);
   static constexpr Duration reload_poll = 50ms;
-  // Waits while that is so. Returns false at a stop.
+  // Waits while awaits_reload() is true. Returns false if it is asked to stop.
   Task<bool> await_reload(otlp::Signal signal, StopToken stop);
   bool has(otlp::Signal signal) const { return outputs_.has(signal); }
   outgoing::OutputIdentity destinations(otlp::Signal signal) const {
     return outputs_.destinations(signal);
   }
 
-  // Nothing if the telemetry is durable or sent; otherwise what the client is to hear. `encoded`
-  // was checked; it is borrowed until this returns. Who tries again passes the same `kept` each
-  // time, so that no output gets the telemetry twice. Without it, the content identifies an
-  // attempt.
+  // Returns nothing once the telemetry is stored or sent, or else the refusal for the client.
+  // `encoded` must be valid, and is borrowed until this returns. Retries pass the same `kept`, so
+  // that no output gets the telemetry twice. Without `kept`, the content identifies a retry.
   Task<std::optional<Refusal>> take(otlp::Signal signal, std::string_view encoded, size_t items,
                                     std::shared_ptr<const otlp::ClientContext> client,
                                     std::string_view transport, StopToken stop,
                                     std::shared_ptr<void>* kept = nullptr,
                                     Admit admit = Admit::within_size);
-  // The same for a request whose memory exporters may share, so that they needn't copy it.
+  // Like take(), but exporters may share the request's memory, so that they needn't copy it.
   Task<std::optional<Refusal>> take_whole(otlp::Signal signal, std::string encoded, size_t items,
                                           std::shared_ptr<const otlp::ClientContext> client,
                                           std::string_view transport, StopToken stop,
                                           Admit admit = Admit::within_size);
-  // The same for what a receiver has made of a request, whose texts may still need repair.
+  // Like take(), for telemetry converted from another protocol, whose texts may need repair.
   Task<std::optional<Refusal>> take_converted(otlp::Signal signal, otlp::Part converted,
                                               std::shared_ptr<const otlp::ClientContext> client,
                                               std::string_view transport, StopToken stop,
@@ -62,7 +61,7 @@ class Forwarder {
                                  Backoff backoff, Duration timeout, StopToken stop);
   // Like take(), for callers that have their own delivery and send refused telemetry again.
   Result<> pass(const otlp::Batch& batch, std::string_view transport);
-  // The same for callers that count when they know the answer.
+  // Passes a batch on without counting it, for callers that count once they know the answer.
   Task<std::optional<Refusal>> hand_on(otlp::Batch batch, StopToken stop,
                                        std::shared_ptr<void>* kept) {
     return deliver(outputs_, std::move(batch), std::move(stop), kept);
@@ -73,7 +72,7 @@ class Forwarder {
   void count_refused(otlp::Signal signal, size_t items, std::string_view transport) {
     counters(signal, transport).refused->add(static_cast<double>(items));
   }
-  // For items that are lost because their sender can't be told to send them again, or not to.
+  // Counts items that are lost because the protocol can't tell their sender whether to retry.
   void count_dropped(otlp::Signal signal, std::string_view reason, size_t items);
   // Counts refused telemetry that won't be offered again, unless an exporter has done so.
   void count_dropped(otlp::Signal signal, const Refusal& refusal, size_t items) {
@@ -99,7 +98,7 @@ class Forwarder {
   Clock& clock_;
   const Logger logger_;
   MetricRegistry& metrics_;
-  const std::string receiver_;                // "otlp/otelcol.receiver.otlp.default"
+  const std::string receiver_;                // Like "otlp/otelcol.receiver.otlp.default".
   const outgoing::StoredData* const stored_;  // It may be null.
   Outputs outputs_;
   incoming::RetriedRequests retried_;

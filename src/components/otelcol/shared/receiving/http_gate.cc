@@ -126,10 +126,10 @@ Task<std::expected<Admitted, net::ServerResponse>> HttpGate::admit(
   }
   const std::string encoding = ascii::lower(request.headers.get("Content-Encoding"));
   const auto& accepted = arguments_.compression_algorithms;
-  // The encoding snappy takes frames too, so their own name opens nothing further.
+  // The encoding "snappy" accepts framed data anyway, so it also allows "x-snappy-framed".
   const bool is_accepted = contains(accepted, encoding) ||
                            (encoding == "x-snappy-framed" && contains(accepted, "snappy"));
-  // Bodies without compression are always fine: no sender could guess that they are not.
+  // Uncompressed bodies are always accepted, since no sender would expect a refusal.
   if (!encoding.empty() && encoding != "identity" &&
       (!is_accepted || !net::is_body_encoding(encoding))) {
     co_return std::unexpected(

@@ -13,7 +13,7 @@
 namespace alloy::otelcol {
 
 struct Admitted {
-  std::string body;  // Unpacked.
+  std::string body;  // The body is already decompressed.
   std::shared_ptr<const otlp::ClientContext> client;
 };
 
@@ -23,10 +23,10 @@ class HttpGate {
 
   const HttpServerArguments& arguments() const { return arguments_; }
 
-  // The values of a body get their memory before it is parsed, unless it is passed on as it is or
-  // its reader counts them.
+  // Memory for a body's parsed values is reserved before parsing, unless the body is passed on
+  // unchanged or its reader counts the memory itself.
   enum class Form : uint8_t { text_or_protobuf, other };
-  // The body and its sender, or the answer if the request goes no further.
+  // Returns the body and its sender, or the response to send if the request goes no further.
   Task<std::expected<Admitted, net::ServerResponse>> admit(
       const net::ServerRequest& request, Form form = Form::text_or_protobuf) const;
   // Returns the response to a browser's preflight request, or nothing for other requests.

@@ -28,10 +28,10 @@ class HttpService {
   HttpService(const HttpService&) = delete;
   HttpService& operator=(const HttpService&) = delete;
 
-  // Called for requests side by side, from any thread. Who reads the body asks gate() for it.
+  // Is called concurrently from any thread. An implementation gets the body from gate().
   virtual Task<net::ServerResponse> answer(const net::ServerRequest& request) = 0;
 
-  // For a server: keeps the service as long as it answers.
+  // Returns a server handler that keeps the service alive while it answers requests.
   static net::Handler handler(std::shared_ptr<HttpService> service) {
     return [service = std::move(service)](net::ServerRequest request) {
       return answer_all(service, std::move(request));
@@ -76,7 +76,7 @@ class HttpReceiver final : public ListeningReceiver<typename Service::Arguments>
   Task<Result<>> listen(Arguments arguments) override {
     std::optional<Listening> listening;
     if (this->has_output()) {
-      arguments.output = {};  // A change of it needs no new server.
+      arguments.output = {};  // A change of the output needs no new server.
       listening = Listening{arguments.server.endpoint, std::move(arguments)};
     }
     return server_.update(std::move(listening), [this](const Listening& given) {

@@ -13,11 +13,11 @@ namespace alloy::otelcol {
 
 class JoiningConsumer : public Consumer {
  public:
-  // Whether that is so with its present settings. It then doesn't look at Batch::client.
+  // Tells whether the current settings join all batches. The consumer then ignores Batch::client.
   virtual bool joins_all() const = 0;
 };
 
-// The next components, as far as it matters whether they join. Doesn't keep them alive.
+// Tracks whether the next components join batches, without keeping them alive.
 class Joiners {
  public:
   void set(const std::vector<ConsumerPointer>& consumers) {

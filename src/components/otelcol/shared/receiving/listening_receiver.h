@@ -32,7 +32,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
   Task<Result<>> update(Arguments arguments) final {
     CO_TRY(check(arguments));
     forwarder_->set_output(arguments.output);
-    arguments.output = {};  // It must not be kept alive from here.
+    arguments.output = {};  // The stored arguments must not keep the outputs alive.
     if (is_retrying_) {
       unheard_ = std::move(arguments);
       co_return Result<>();
@@ -106,7 +106,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
 
   // Finds errors that `alloy validate` accepts, as in Grafana Alloy.
   virtual Result<> check(const Arguments&) { return {}; }
-  // Opens, changes or closes the ports as the arguments say. They are without an output.
+  // Opens, changes or closes the ports as the arguments say. Their `output` has been cleared.
   virtual Task<Result<>> listen(Arguments arguments) = 0;
   virtual void start_listeners() = 0;
   virtual Task<> stop_listeners() = 0;

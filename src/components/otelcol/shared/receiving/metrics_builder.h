@@ -48,7 +48,7 @@ class MetricsBuilder {
   struct Origin {
     std::string_view scope;
     std::string_view version;  // The version of the program.
-    WallTime start;            // Since when sums are counted.
+    WallTime start;            // The start time of cumulative sums.
     std::string_view schema_url = {};
   };
   // An attribute. It borrows its texts from the caller.
@@ -71,7 +71,7 @@ class MetricsBuilder {
   void add_to_resource(std::string_view name, const Value& value) {
     add_to_resource(Pair(name, value));
   }
-  // Sets since when the sums of the following points are counted.
+  // Sets the start time of the sums in the following points.
   void set_start(WallTime start) { origin_.start = start; }
   // `kind` must live as long as the builder.
   void add(const MetricKind& kind, int64_t value, std::initializer_list<Pair> attributes = {}) {
@@ -80,13 +80,13 @@ class MetricsBuilder {
   void add(const MetricKind& kind, double value, std::initializer_list<Pair> attributes = {}) {
     add_point(kind, otlp::NumberValue::of(value), attributes);
   }
-  // The point doesn't move. It is null if the builder is full.
+  // Returns the new point, whose address is stable, or null if the builder is full.
   otlp::NumberDataPoint* add_point(const MetricKind& kind, const otlp::NumberValue& value,
                                    std::span<const Pair> attributes);
   bool is_full() const;
 
-  // Resources without a metric are left out. A full builder only returns a count that fails the
-  // check.
+  // Resources without a metric are left out. A full builder returns only an item count, which fails
+  // check_collection_size().
   otlp::Part build() const;
 
  private:
@@ -97,7 +97,7 @@ class MetricsBuilder {
   Origin origin_;
   const WallTime now_;
   Builder builder_;
-  size_t points_ = 0;  // A resource takes as much memory as two of them, and counts so.
+  size_t points_ = 0;  // A resource counts as two points, since it takes as much memory.
   size_t text_bytes_ = 0;
   // A resource only takes the builder's memory once it has a point.
   Scratch resource_memory_{4 << 10};

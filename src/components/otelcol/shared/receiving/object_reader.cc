@@ -24,14 +24,14 @@ std::set<std::string> namespaces_of(const WantedObjects& wanted) {
   return names.empty() || names.contains("") ? std::set<std::string>{""} : names;
 }
 
-// A watch of other objects, or with another beginning, has another position.
+// Watches that differ in their objects or their starting point store separate positions.
 PositionKey position_key(const WantedObjects& wanted, std::string_view name_space) {
   return {fmt::format("cursor-{}/{}/{}", wanted.group, wanted.plural, name_space),
           fmt::format("labels={};fields={};version={};all={}", wanted.selectors.label,
                       wanted.selectors.field, wanted.version, wanted.lists_all)};
 }
 
-// It lives for one term of this process as the leader.
+// A reader lives for one term in which this process is the leader.
 class ObjectReader {
  public:
   ObjectReader(const Options& options, PositionsOwner& owner,
@@ -56,7 +56,7 @@ class ObjectReader {
   const Options& options_;
   PositionsOwner& owner_;
   const ObjectReaderArguments& arguments_;
-  const std::span<const WantedObjects> wanted_;  // read_objects() owns them.
+  const std::span<const WantedObjects> wanted_;  // read_objects() owns the elements.
   const WallTime began_ = options_.clock.wall();
   kubernetes::ApiHealth health_{options_.host};
   TaskGroup tasks_{options_.strand, TaskGroup::Strands::shared};
@@ -189,11 +189,11 @@ Task<> ObjectReader::feed(const WantedObjects* wanted, ApiResource resource, std
     co_return;
   }
   const PositionKey key = position_key(*wanted, name_space);
-  const ObjectFeed::Beginning beginning = {
-      .position = positions_->get(key).value_or(""),
-      .version = wanted->version == "0" ? "" : wanted->version,  // For the server, 0 means "any".
-      .lists_all = wanted->lists_all,
-      .changed_since = changed_since};
+  const ObjectFeed::Beginning beginning = {.position = positions_->get(key).value_or(""),
+                                           // To the server, version 0 means "any".
+                                           .version = wanted->version == "0" ? "" : wanted->version,
+                                           .lists_all = wanted->lists_all,
+                                           .changed_since = changed_since};
   const auto note_position = [this, &key](const std::string& position) {
     positions_->put(key, position);
     has_moved_.notify();

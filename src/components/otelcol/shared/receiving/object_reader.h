@@ -32,7 +32,7 @@ struct ObjectReaderArguments {
   bool operator==(const ObjectReaderArguments&) const = default;
 };
 
-// Says what a kind of object that the cluster lacks leads to.
+// Says how to react if the cluster doesn't have a requested kind of object.
 enum class MissingKind : unsigned char { propagate, ignore, silent };
 constexpr auto enum_names(MissingKind) {
   return std::array{EnumName{MissingKind::propagate, "propagate"},
@@ -43,12 +43,12 @@ constexpr auto enum_names(MissingKind) {
 struct WantedObjects {
   std::string plural;
   std::string group = {};
-  std::optional<kubernetes::ApiResource> resource = {};  // If it is set, nobody is asked for it.
+  std::optional<kubernetes::ApiResource> resource = {};  // If set, API discovery is skipped.
   MissingKind if_missing = MissingKind::propagate;
-  std::vector<std::string> namespaces = {};  // Empty means all.
+  std::vector<std::string> namespaces = {};  // If empty, all namespaces are read.
   kubernetes::Selectors selectors = {};
   std::string version = {};
-  std::optional<Duration> pull_interval = {};  // Without it, the objects are watched.
+  std::optional<Duration> pull_interval = {};  // If unset, the objects are watched.
   Duration initial_delay = 0s;
   bool lists_all = false;  // A watch without a position begins with all objects.
   // The contract is that of ObjectFeed::Take.

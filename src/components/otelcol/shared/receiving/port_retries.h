@@ -1,5 +1,5 @@
-// A program that stands in for a Collector has this service. Its receivers wait for a port that is
-// taken, because nobody would think of the reload that revives those of Grafana Alloy.
+// When the program replaces an OpenTelemetry Collector, this service makes receivers wait for a
+// busy port. Its users wouldn't think of the reload that restarts Grafana Alloy's receivers.
 #pragma once
 
 #include <string_view>

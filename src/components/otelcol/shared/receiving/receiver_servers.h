@@ -10,7 +10,7 @@
 
 namespace alloy::otelcol {
 
-// It must outlive the servers.
+// This object must outlive the servers that it opens.
 class ReceiverServers {
  public:
   using Methods = decltype(net::grpc::ServerOptions::methods);

@@ -24,7 +24,7 @@ namespace alloy::otelcol {
 struct ScrapeSchedule {
   Duration interval = 1min;
   Duration initial_delay = 1s;
-  Duration timeout = 0s;  // 0: none.
+  Duration timeout = 0s;  // 0 means no timeout.
 
   static constexpr auto schema() {
     using T = ScrapeSchedule;
@@ -51,10 +51,10 @@ struct Scraped {
   otlp::Part metrics;
   // The last error. Metrics may exist nevertheless.
   std::string problem;
-  size_t failures = 0;  // The number of metrics that are missing because of it.
+  size_t failures = 0;  // The number of metrics missing because of the problem.
   // A receiver that has several scrapers counts for each of them.
   struct Share {
-    std::string_view scraper;  // It is a literal.
+    std::string_view scraper;  // The name must be a string literal.
     size_t points = 0;
     size_t failures = 0;
   };
@@ -72,7 +72,7 @@ struct Scraped {
   }
 };
 
-// It is empty in a program without one, such as a test.
+// Returns the program's identity, which is empty if that service is missing, as in tests.
 inline Identity identity_of(const Options& options) {
   const auto* identity = options.services.find<Identity>();
   return identity != nullptr ? *identity : Identity();
@@ -110,7 +110,7 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
     Clock& clock = this->clock();
     SteadyTime next = clock.steady() + schedule.initial_delay;
     while (co_await clock.sleep_until(next, stop) == Wake::elapsed) {
-      // After a delay, collections are skipped.
+      // Collections that were missed because of a delay are skipped.
       next = std::max(next + schedule.interval, clock.steady());
       Scraped scraped = co_await scrape(&scraper, schedule.timeout, stop);
       if (stop.stop_requested()) break;

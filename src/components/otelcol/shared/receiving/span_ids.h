@@ -1,4 +1,4 @@
-// Ids of spans and traces that other protocols have as numbers or texts, as OTLP's bytes.
+// Converts span and trace ids from the numbers or texts of other protocols to OTLP's bytes.
 #pragma once
 
 #include <bit>
@@ -27,12 +27,12 @@ inline std::string_view keep_id(Scratch& scratch, const TraceId& id) {
   return scratch.keep({reinterpret_cast<const char*>(bytes), sizeof bytes});
 }
 
-// Up to 16 hexadecimal digits.
+// Parses an id of up to 16 hexadecimal digits.
 inline std::optional<uint64_t> parse_id(std::string_view text) {
   return parse_plain<uint64_t>(text, 16);
 }
 
-// Up to 32.
+// Parses a trace id of up to 32 hexadecimal digits.
 inline std::optional<TraceId> parse_trace_id(std::string_view text) {
   const size_t low_at = text.size() > 16 ? text.size() - 16 : 0;
   const auto high = low_at > 0 ? parse_id(text.substr(0, low_at)) : uint64_t{0};

@@ -24,7 +24,7 @@ class SwitchedMetricsBuilder {
  public:
   struct Origin {
     std::string_view version;  // The version of the program. It must outlive the builder.
-    WallTime start;            // Since when sums are counted.
+    WallTime start;            // The start time of cumulative sums.
     WallTime now;
   };
   using Pair = MetricsBuilder::Pair;
@@ -78,7 +78,7 @@ class SwitchedMetricsBuilder {
 
   const MetricCatalog& catalog_;
   const Switches& switches_;
-  std::vector<Choice> choices_;  // They are in the order of the catalog.
+  std::vector<Choice> choices_;  // One choice per metric, in the catalog's order.
   MetricsBuilder builder_;
   bool is_resource_admitted_ = true;
   // The key is the index of the metric and the encoded attributes that are kept.

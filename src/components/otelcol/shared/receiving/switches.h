@@ -25,7 +25,7 @@ struct ResourceAttributeKind {
   ByDefault by_default = ByDefault::on;
 };
 
-// It refers to constants.
+// A catalog only holds views of static constants.
 struct MetricCatalog {
   std::string_view scope;
   std::span<const MetricKind> metrics;
@@ -64,7 +64,7 @@ struct MetricSwitch {
 struct ValueFilter {
   std::string strict;
   std::string regexp;
-  std::optional<SearchExpression> expression;  // validate() makes it.
+  std::optional<SearchExpression> expression;  // validate() compiles it from `regexp`.
 
   static constexpr auto schema() {
     return fields(optional<&ValueFilter::strict>("strict", "The whole value."),

@@ -1,5 +1,5 @@
-// The HTTP server of components that only answer questions, such as probes and scrapes. It reads no
-// bodies, so it needs no admission, and it still answers when memory is short.
+// The HTTP server of components that only answer queries, such as probes and scrapes. It reads no
+// bodies, so it needs no admission control, and it still answers when memory is short.
 #pragma once
 
 #include <map>

@@ -12,7 +12,7 @@ namespace alloy::otelcol {
 struct ProgramStatus {
   struct Part {
     std::string id;
-    std::string health;  // It is "healthy", "unhealthy", "unknown" or "exited".
+    std::string health;  // One of "healthy", "unhealthy", "unknown" and "exited".
     std::string message;
   };
   bool is_ready = false;  // The first configuration has been loaded.

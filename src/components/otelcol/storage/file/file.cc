@@ -153,7 +153,7 @@ class File final : public ComponentWith<Arguments, Exports> {
     }
     if (error) return fail(fmt::format("mkdir {}: {}", folder, error.message()));
     demand_sync(arguments.fsync);
-    // Exporters whose queues are open don't claim them again from the next handler.
+    // Exporters with open queues don't claim their folders again, so their claims are carried over.
     if (handler_) claimed_.merge(handler_->claimed_folders());
     handler_ = std::make_shared<StorageHandler>(folder, arguments.fsync);
     set_exports({.handler = handler_});

@@ -1,5 +1,5 @@
-// A counter that comes from a member with other rules begins its new total with its first sample
-// here. The increase until that sample belongs to the total that it has had there.
+// A counter that moves here from a cluster member with other rules begins its new total with its
+// first sample here. The increase up to that sample belongs to its old total on that member.
 #include "components/prometheus/aggregate/aggregator.h"
 
 namespace alloy::prometheus::aggregate {
@@ -31,7 +31,7 @@ void Aggregator::part_from_other_totals(const Series& series, Place place, Readi
   }
 }
 
-// Only the total that has the scrape before this one has had the counter until now.
+// The increase is only added to the total that has counted the counter's previous scrape.
 void Aggregator::count_parting(const Record& record) {
   for (const auto& [id, sample, histogram, gathering_id] : record.inputs) {
     const InputNumber input = table_.find_input(id);

@@ -1,11 +1,11 @@
-// Finds out where gauges that come from another member have been under other rules.
+// Finds the results that gauges were in on another cluster member with different rules.
 #include "components/prometheus/aggregate/aggregator.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// Tells whether new rules may take gauges from the results of `former` to other results. Their
-// owner only notices that when they are overdue, so it can't send a point ahead.
+// Tells whether new rules may move gauges from the results of `former` to other results. The owner
+// of the old results only notices that when they are overdue, so it can't send ahead.
 bool regroups(const RuleIndex& formers, const Rule& former, const RuleIndex& present) {
   return std::ranges::any_of(present.rules(), [&](const RulePointer& rule) {
     return !formers.with_key(rule->key) && (rule->grouping.by != former.grouping.by ||
@@ -36,8 +36,8 @@ bool Aggregator::was_raw_elsewhere(const Series& series, const Scrape& scrape) {
   });
 }
 
-// The last point of its result has the gauge until the end of the interval. So the gauge leaves the
-// result at that time, and passes from then on.
+// The old result's last point includes the gauge until the end of the interval. So the gauge leaves
+// the result at that time, and is sent raw from then on.
 void Aggregator::end_other_place(const Series& series, const Scrape& scrape) {
   const Timing& timing = table_.timing();
   const bool has_notice = timing.has_time_for_notice(scrape.step_ms);
@@ -53,8 +53,8 @@ void Aggregator::end_other_place(const Series& series, const Scrape& scrape) {
   }
 }
 
-// A gauge that has been pushed to another node has no former place here, and that node may have
-// failed or restarted before it could end its own.
+// A gauge that used to be pushed to another node has no former result here, and that node may have
+// failed or restarted before it could remove the gauge from its own result.
 void Aggregator::end_pushed_place(const Sample& sample, const Scrape& scrape) {
   const Series& series = *sample.series;
   const auto* const previous_ms = scrape.facts.previous_push_ms;
@@ -72,7 +72,8 @@ void Aggregator::end_pushed_place(const Sample& sample, const Scrape& scrape) {
   for (const IndexedRules& other : other_rules_) end_by(other.index);
 }
 
-// `labels_` must be those of the series. Returns false if it is no gauge that has left such a sum.
+// `labels_` must be the series' labels. Returns false unless it is a gauge that left the rule's
+// sum.
 bool Aggregator::end_in_result_of(const Rule& rule, const Series& series, Reading marker) {
   const Kind kinds[] = {rule.kind, labelled_kind(labels_), declared_kind(series),
                         guess_kind(labels_)};
@@ -106,7 +107,7 @@ Aggregator::PassTime Aggregator::pass_after_arrival(Sample sample, const Scrape&
     if (sample.timestamp_ms == scrape.time_ms && scrape.time_ms < switch_ms + scrape.step_ms) {
       sample.timestamp_ms = switch_ms;
     } else if (scrape.time_ms < switch_ms) {
-      return {};  // A timestamp of the target's own stays as it is.
+      return {};  // A timestamp that the target has set itself isn't changed.
     }
     arrivals_.erase(arrival);
   }

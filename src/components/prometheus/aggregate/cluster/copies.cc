@@ -41,7 +41,7 @@ void Copies::take(CopyPart part, int64_t now_ms, std::vector<std::string>& relea
   const bool fits = has_room_for(part);
   if (auto known = copies_.extract(part.owner)) {
     CopyPart& copy = known.mapped();
-    // Either a message was overtaken or a clock was set back, so the newer one isn't known.
+    // A part that is older than the copy means reordering or a clock change, so neither is trusted.
     if (part.written_ms < copy.written_ms && part.expires_ms != 0) return;
     if (part.life != copy.life) {
       if (now_ms < copy.expires_ms) released.push_back(std::move(copy.records));
@@ -61,7 +61,7 @@ void Copies::extend(const CopyPart& part) {
       known->second.written_ms != part.written_ms || !has_room_for(part))
     return;
   known->second.records += part.records;
-  owners_.clear();  // The other node may not have known of a newcomer.
+  owners_.clear();  // The other node may not have known of a new member.
 }
 
 bool Copies::has_room_for(const CopyPart& part) const {
@@ -78,7 +78,7 @@ void Copies::follow(const Owners& owners, int64_t now_ms, std::vector<std::strin
     return true;
   });
   if (std::ranges::includes(std::exchange(owners_, owners.names()), owners.names())) return;
-  // A newcomer takes over some totals, and goes on with them without replacing their copies.
+  // A new member continues some totals without replacing their copies, so those are dropped.
   for (auto& [node, copy] : copies_) {
     std::string kept;
     const auto read = read_records(copy.records, [&](const Record& record, std::string_view bytes) {

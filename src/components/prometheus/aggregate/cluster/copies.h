@@ -1,8 +1,8 @@
-// The copies of other nodes' totals, with which this node goes on if their owner fails.
+// The copies of other nodes' totals, from which this node continues if their owner fails.
 //
 // They are to a cluster what the disk is to a single node. An owner sends no result until each
 // other node has replaced its copy, or the copy has expired, so the backend is never ahead of a
-// copy. Dropping one is always safe: its totals then begin at zero.
+// copy. Dropping a copy is always safe: its totals then begin at zero.
 #pragma once
 
 #include <map>
@@ -22,9 +22,9 @@ struct CopyPart {
   std::string encode() const;
 
   std::string owner;
-  int64_t life = 0;  // It changes whenever the owner has lost its totals.
+  int64_t life = 0;  // This id changes whenever the owner has lost its totals.
   int64_t written_ms = 0;
-  int64_t expires_ms = 0;  // 0 means that this is no part, and only tells the owner's life.
+  int64_t expires_ms = 0;  // 0 means that the message only announces the owner's `life`.
   std::string records = {};
   uint64_t ring_key = 0;  // See Owners::key(). Older releases leave it 0.
 };
@@ -33,12 +33,12 @@ struct CopyPart {
 class Copies {
  public:
   void take(CopyPart part, int64_t now_ms, std::vector<std::string>& released);
-  // Takes a part from a node that leaves. Only an equally old copy here shows that it is valid.
+  // Takes a part from a leaving node. It is only valid if this node has a copy of the same time.
   void extend(const CopyPart& part);
   // Releases the copies of the nodes that own nothing any more.
   void follow(const Owners& owners, int64_t now_ms, std::vector<std::string>& released);
   std::map<std::string, CopyPart> take_all() { return std::exchange(copies_, {}); }
-  // Also drops those that are still on their way.
+  // Drops all copies, including those that are still on their way.
   void drop_all(int64_t now_ms);
 
  private:

@@ -23,8 +23,8 @@ Task<> Sharing::leave() {
   distribute(sending);
 }
 
-// Returns an owner that hasn't failed and is neither this node nor `node`, or null. One without a
-// pending call is preferred. A stand-in passes the records that it gets on to their owners.
+// Returns an owner that hasn't failed and is neither this node nor `node`, or null. An owner
+// without a pending call is preferred. It forwards the records that it gets to their owners.
 const std::string* Sharing::stand_in_for(const std::string& node) const {
   const std::string self = cluster_.view()->self;
   const std::string* found = nullptr;
@@ -35,7 +35,7 @@ const std::string* Sharing::stand_in_for(const std::string& node) const {
   return found;
 }
 
-// An owner that is paused or has failed can't replace the copy that goes with this node.
+// Hands this node's copies to others, since a paused or failed owner can't replace them.
 void Sharing::leave_copies(TaskGroup& calling) {
   MutexLock lock(mutex_);
   auto copies = copies_.take_all();

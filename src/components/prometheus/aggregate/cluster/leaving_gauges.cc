@@ -6,7 +6,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// The next scrape may come a little early.
+// Ends the gauge shortly before its next scrape is due, since that may come a little early.
 void Table::end_at_next_scrape(InputNumber number, int64_t latest_ms) {
   Reading& last = inputs_[number].reading;
   if (last.time_ms == never || last.has_ended) return;
@@ -29,7 +29,7 @@ std::vector<Sample> Table::take_departures(Group& group, std::span<const InputNu
     if (last.has_ended && last.time_ms + 1 >= group.progress.next_ms() && last.time_ms < until_ms)
       ended.push_back(&last);
   }
-  // Going back in time, each gauge joins the sum at its end.
+  // The sums are built backwards in time, so each gauge is added at the time of its end.
   std::ranges::sort(ended, std::greater(),
                     [](const Reading* last) { return std::pair(last->time_ms, last->is_start); });
   std::vector<Sample> points;

@@ -9,7 +9,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// A full message ends only where the next histogram begins, so that none is counted in halves.
+// A full message is only split between histograms, so that no histogram is counted in halves.
 class Messages {
  public:
   void add(const Record& record, std::string_view bytes) {

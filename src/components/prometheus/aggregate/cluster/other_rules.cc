@@ -14,7 +14,7 @@ constexpr size_t other_rule_sets_max = 8;
 constexpr int ways_queries_max = 10;
 constexpr int64_t ways_query_interval_ms = 2000;
 
-// The first field of a description or of a gone member has its rules, and the second a time.
+// Announcements of present and departed members both have the rules in field 1 and a time in 2.
 enum class Announced : uint8_t { rules = 1, time, gone, have_sent_raw };
 enum class Written : uint8_t { match = 1, by, label, type, output, quantile, prefix, keep_input };
 
@@ -65,7 +65,7 @@ Result<std::vector<RulePointer>> decode_rules(std::string_view encoded) {
   return rules;
 }
 
-// The texts belong to the message.
+// The fields are views into the message.
 struct Announcement {
   explicit Announcement(std::string_view message) {
     for (ProtobufReader in(message); in.next();) {
@@ -119,7 +119,7 @@ auto OtherRules::follow(const MemberDescriptions& members, int64_t now_ms) -> st
     member.next_query_ms = now_ms + ways_query_interval_ms;
     queries.push_back({name});
   }
-  // A member that is younger than our rules removes them, and most series have never been raw.
+  // A member that started after our rules is removing them, and most series have never been raw.
   for (Query& query : queries)
     query.since_ms = members_[query.member].rules == own_ ? INT64_MAX : since_ms_;
   std::erase_if(known_,
@@ -168,7 +168,7 @@ void OtherRules::confirm_ways(const std::string& member) {
     found->second.has_same_ways = true;
 }
 
-// Targets only move when the members change. Later ones are new, and have never been sent raw.
+// Targets only move when the members change. Targets that appear later were never sent raw.
 std::vector<MemberRules> OtherRules::list(int64_t now_ms) const {
   std::vector<MemberRules> all;
   for (const auto& [encoded, known] : known_)

@@ -14,7 +14,7 @@ namespace alloy::prometheus::aggregate {
 
 struct MemberRules {
   std::vector<RulePointer> rules;  // A member that lacks the component has none.
-  // The backends have got the series that these rules pass, since before ours came.
+  // The member has sent raw every series that its rules pass on, since before our rules came.
   bool have_sent_raw = false;
 
   bool operator==(const MemberRules&) const = default;
@@ -22,7 +22,7 @@ struct MemberRules {
 
 class OtherRules {
  public:
-  // It asks whether a member has the same ways, and has run since before this time.
+  // Asks whether a member routes samples as this node does, and has run since before `since_ms`.
   struct Query {
     std::string member;
     int64_t since_ms = 0;
@@ -51,13 +51,13 @@ class OtherRules {
     bool has_same_ways = false;
   };
 
-  // Returns true if the member's ways would tell something new.
+  // Returns true if it is worth asking how the member routes its samples.
   bool read(std::string_view description, Member& member, int64_t now_ms);
   Known* note(std::string_view rules, int64_t seen_ms);
 
-  // Rules are known by their encoded arguments.
+  // This node's rules, identified by their encoded arguments.
   std::string own_;
-  int64_t since_ms_ = 0;  // When the first node has got these rules.
+  int64_t since_ms_ = 0;  // When the first node got this node's rules.
   std::map<std::string, Known, std::less<>> known_;
   std::map<std::string, Member> members_;
   std::vector<std::string> names_;

@@ -16,14 +16,14 @@ class Owners {
   // A new owner waits at least this long for the totals of the former one before it counts samples.
   static constexpr Duration handover_time = 5s;
 
-  // Takes the ring that is valid now. Returns true if an answer below may have changed.
+  // Takes the current hash ring. Returns true if ownership or a handover may have changed.
   bool follow(const cluster::Ring& ring, const std::string& self, SteadyTime now);
   // Returns the nodes that haven't yet confirmed that they have handed over what is ours now.
   const std::set<std::string>& unconfirmed() const { return unconfirmed_; }
   void confirm(const std::string& node) { unconfirmed_.erase(node); }
   const std::vector<std::string>& names() const { return ring_.names(); }
   bool includes_self() const { return std::ranges::binary_search(names(), self_); }
-  // It is equal on nodes that agree about the owners.
+  // Returns a hash that is equal on nodes that agree about the owners.
   uint64_t key() const;
   // Returns the owners after this node has left.
   Owners without_self() const;

@@ -31,7 +31,7 @@ Task<> Sharing::ask_who_goes_on() {
   if (!workers_.has_peers() && !workers_.lacking().empty()) has_left_peers_ = false;
 }
 
-// All releases with the component take a message without records. The twin's id names the rules.
+// Every release with this component accepts an empty message. `twin_id_` identifies the rules.
 Task<> Sharing::ask_for_component(std::string node) {
   const auto taken = co_await calls_.send(node, component_.global_id(), "");
   using enum Workers::Answer;
@@ -67,7 +67,7 @@ void Sharing::follow_rules(TaskGroup& calling) {
   aggregator_.set_other_rules(applied_rules_);
 }
 
-// Without clustering too, or other members would believe that this one sends everything raw.
+// Rules are announced even without clustering, or others would think this node sends all raw.
 void Sharing::announce_rules() { offer_ = offer_work(component_, other_rules_.describe()); }
 
 Task<> Sharing::ask_for_ways(std::string node, std::string query) {
@@ -75,9 +75,9 @@ Task<> Sharing::ask_for_ways(std::string node, std::string query) {
     other_rules_.confirm_ways(node);
 }
 
-// A release that doesn't know the request is given the time of a handover.
+// A node whose release doesn't know this request gets the usual handover time instead.
 Task<> Sharing::ask_for_handover(std::string node) {
-  // If this node has lost its totals without leaving the ring, that brings their copies back.
+  // If this node has lost its totals without leaving the ring, the greeting brings copies back.
   const CopyPart greeting{.owner = cluster_.view()->self, .life = life_, .ring_key = owners_.key()};
   auto confirmed = co_await calls_.send(node, component_.global_id() + std::string(copy_suffix),
                                         greeting.encode());

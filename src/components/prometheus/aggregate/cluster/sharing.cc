@@ -11,7 +11,7 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration round_interval = 500ms;
-// A node that is cut off stays silent for two of the default intervals at which nodes join again.
+// A node that is cut off sends nothing for twice the default interval at which nodes rejoin.
 constexpr Duration silence_time = 2min;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
@@ -39,7 +39,7 @@ struct Sharing::Round {
 
 struct Sharing::Deposit {
   CopyPart head;
-  std::map<std::string, std::deque<std::string>> unsent = {};  // The key is the node.
+  std::map<std::string, std::deque<std::string>> unsent = {};  // Keyed by node name.
 };
 
 Sharing::Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls,
@@ -77,7 +77,7 @@ Task<> Sharing::run(StopToken stop) {
   Cluster::Subscription as_twin;
   TaskGroup calling(component_.strand, TaskGroup::Strands::shared);
   while (true) {
-    // The other nodes see from this whether they may give us results.
+    // Other nodes may only give us results while this node serves these calls.
     if (mode_ != Mode::clustered) {
       serving.clear();
     } else if (serving.empty()) {
@@ -154,14 +154,14 @@ bool Sharing::follow_isolation(const ClusterView& view) {
     node_label_.clear();
     cut_off_nodes_ = view.ring.names();
     forget_totals();
-    owners_ = {};  // Others have had its results meanwhile, and have to hand them over.
+    owners_ = {};  // Other nodes have owned our results meanwhile, and must hand them over.
     // It takes the nodes a moment to find out that both of them run the singleton.
     if (mode_ == Mode::singleton && !cut_off_since_) held_until_ = now + Owners::handover_time;
   }
   std::erase_if(cut_off_nodes_, [&](const std::string& name) {
     return !std::ranges::binary_search(view.ring.names(), name);
   });
-  // Totals move among the nodes of one side, so those use the same label.
+  // Totals move among the nodes on one side of a network split, so these nodes share one label.
   const std::vector<std::string>& workers = workers_.ring().names();
   const std::string& side = workers.empty() ? view.self : workers.front();
   if (cut_off_since_ && node_label_ != side && now - *cut_off_since_ >= silence_time) {
@@ -184,7 +184,7 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
     for (const auto& [node, parts] : deposit.unsent) sending.spawn(send_copy(node, &deposit));
     co_await sending.join();
     std::erase_if(deposit.unsent, [](const auto& entry) { return entry.second.empty(); });
-    // A split can heal before this side has noticed it, but after the other side has.
+    // A network split can heal before this side has noticed it, but after the other side has.
     if (may_be_replaced && deposit.unsent.size() < unsent && has_other_members())
       return_from_absence();
     notice_pause();
@@ -197,14 +197,14 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
     if (life_ != deposit.head.life || workers_.is_cut_off() != cut_off_since_.has_value())
       co_return false;
     const std::vector<std::string>& workers = workers_.ring().names();
-    // A node that leaves needs no copies. The others get its totals, with these results as sent.
+    // A leaving node needs no copies. The others get its totals, with these results marked as sent.
     const bool leaves = stop.stop_requested() || !contains(workers, deposit.head.owner);
     const bool has_left = mode_ == Mode::clustered && waited < pause_max && leaves;
     cluster::Losses::Names silent;
     cluster::Losses::Names present;
     for (const std::string& node : workers)
       (deposit.unsent.contains(node) ? silent : present).insert(node);
-    // The larger side goes on without this node, however long that takes to notice.
+    // The larger side of a network split goes on without this node, however late that is noticed.
     const bool is_smaller = cluster::outweighs(silent, present);
     std::erase_if(deposit.unsent, [&](const auto& entry) {
       return !std::ranges::binary_search(workers, entry.first) || has_left ||
@@ -216,7 +216,7 @@ Task<bool> Sharing::deposit(std::string state, StopToken stop) {
     if (!deposit.unsent.empty() && stop.stop_requested()) co_return false;
     if (!deposit.unsent.empty()) co_await component_.clock.sleep(round_interval, stop);
   }
-  // Totals that have come back after so long may have been sent further by others.
+  // Totals that have come back after a long wait may have been continued by other nodes.
   co_return adoptions_ == adoptions || component_.clock.steady() - began <= pause_max;
 }
 
@@ -243,7 +243,7 @@ Sharing::Deposit Sharing::divide_state(std::string_view state) {
   const auto former = std::exchange(unsure_until_ms_, {});
   for (const std::string& node : workers_.ring().names()) {
     if (node == deposit.head.owner) continue;
-    // A node that has missed a copy gets empty ones, or the results would wait for it each time.
+    // A node that has missed a copy only gets empty copies, or each sending would wait for it.
     const auto missed = former.find(node);
     unsure_until_ms_[node] = missed == former.end() ? deposit.head.expires_ms : missed->second;
     if (missed == former.end()) deposit.unsent[node] = shares[node].take();
@@ -282,7 +282,7 @@ bool Sharing::has_lost_sources() {
   return workers_.has_peers();
 }
 
-// A singleton stops here at the moment at which it starts elsewhere.
+// A singleton stops on this node at the moment when it starts on another.
 bool Sharing::is_last_writer() const {
   return !is_held_ && (mode_ == Mode::singleton || !is_replaceable());
 }
@@ -325,7 +325,7 @@ Result<> Sharing::confirm_handover(std::string_view node) {
   return {};
 }
 
-// Two components with the same rules on one node are meant to be two, as for two tenants.
+// Two components with the same rules on one node are intentional, for example for two tenants.
 Result<> Sharing::confirm_twin(std::string_view node) {
   const MutexLock lock(mutex_);
   if (node.empty() || lacking_.contains(node)) return {};
@@ -336,7 +336,7 @@ Result<> Sharing::confirm_twin(std::string_view node) {
 Result<> Sharing::take_copy(std::string_view message) {
   TRY(CopyPart part, CopyPart::decode(message));
   const MutexLock lock(mutex_);
-  // Two nodes that have lost each other would both go on if a third one agreed with either.
+  // Two nodes that have lost contact would both keep sending if a third accepted both their copies.
   if (part.ring_key != 0 && part.ring_key != ring_key_) return fail("it knows other members");
   if (part.expires_ms != 0 && !handed_over_.contains(part.owner))
     return fail("the totals haven't been handed over yet");
@@ -360,7 +360,8 @@ void Sharing::set_owners(Owners owners) {
 void Sharing::distribute(TaskGroup& sending) {
   {
     const MutexLock lock(mutex_);
-    if (owners_.names().empty()) copies_.drop_all(now_ms());  // Their owners go on without us.
+    // The totals' owners go on without us.
+    if (owners_.names().empty()) copies_.drop_all(now_ms());
     copies_.follow(owners_, now_ms(), received_);
     std::erase_if(handed_over_, [this](const std::string& node) {
       return !std::ranges::binary_search(owners_.names(), node);
@@ -389,7 +390,7 @@ void Sharing::distribute(TaskGroup& sending) {
     if (gets_arrears) round.nodes_with_arrears.insert(node);
   std::set<std::string, std::less<>> handed_over;
   for (const std::string& node : owners_.names()) {
-    // A node that joins this side of a split doesn't know of the other side, and so has to wait.
+    // A node that joins this side of a network split doesn't know the other side, so it must wait.
     if (cut_off_since_ && !std::ranges::binary_search(cut_off_nodes_, node)) continue;
     if (!round.nodes_with_arrears.contains(node)) handed_over.insert(node);
   }

@@ -1,8 +1,8 @@
-// Sees to it that each result has one writer in a cluster. It brings samples to the node that owns
+// Ensures that each result has one writer in a cluster. It sends samples to the node that owns
 // their result, and moves totals when the owner changes.
 //
 // The owner remembers the last value of each series, so it doesn't matter which node scrapes a
-// target. Whatever is on its way waits in one queue, and its destination is decided anew in each
+// target. All outgoing records wait in one queue, and their destination is decided anew in each
 // round: the queue needs no repair when a node fails or the nodes briefly disagree.
 #pragma once
 
@@ -20,16 +20,16 @@
 
 namespace alloy::prometheus::aggregate {
 
-// It is used on the component's strand.
+// This class is only used on the component's strand.
 class Sharing {
  public:
   enum class Mode : uint8_t {
     off,        // The results are this node's own.
-    singleton,  // They are here now, and may be on another node at other times.
+    singleton,  // The results are here now, but may move to another node.
     clustered,
   };
 
-  // All arguments outlive it.
+  // All arguments must outlive this object.
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Aggregator& aggregator);
 
   void remember(Workers::Past past) { workers_.remember(past); }
@@ -58,12 +58,12 @@ class Sharing {
   // Tells whether another node may go on with the results while this one is away.
   bool is_replaceable() const;
   bool is_stranded() const { return workers_.is_stranded(); }
-  // Tells whether this node may send what it has left when it stops. A successor may have begun at
-  // zero, and a total after that zero would be a spike.
+  // Tells whether this node may send its remaining totals at a stop. A successor may have begun at
+  // zero, and an old total after that zero would be a spike.
   bool is_last_writer() const;
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   bool has_raw_members() const { return workers_.has_answer(Workers::Answer::lacks_component); }
-  // Tells whether a member that has taken none of its results goes on with this node's targets.
+  // Tells whether this node's targets go to a member that has taken over none of its results.
   bool leaves_targets_to_strangers() const;
   // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem();
@@ -73,7 +73,7 @@ class Sharing {
   struct Deposit;
   // After a longer pause, the others may have taken this node for dead.
   static constexpr Duration pause_max = 10s;
-  // This is longer than a handover and one call without an answer.
+  // This limit is longer than a handover plus one unanswered call.
   static constexpr Duration healthy_wait_max = 20s;
   static constexpr std::string_view handover_suffix = "/handover";
   static constexpr std::string_view copy_suffix = "/copy";
@@ -123,43 +123,45 @@ class Sharing {
   std::string twin_id_;  // All components with the same rules answer to this id.
   int64_t life_ = now_ms();
   uint64_t adoptions_ = 0;
-  // For each node that hasn't taken its last copy, this says when those that it may have expire.
+  // For each node that hasn't taken its latest copy, the time at which its older copies expire.
   std::map<std::string, int64_t> unsure_until_ms_;
   Workers workers_;
   OtherRules other_rules_;
-  std::vector<MemberRules> applied_rules_;  // The aggregator has these.
+  std::vector<MemberRules> applied_rules_;  // The rules last given to the aggregator.
   Cluster::Subscription offer_;
   Owners owners_;
   std::optional<Owners> heirs_;  // The owners without this node.
   WallTime awake_;               // When the program was last seen to run.
-  SteadyTime held_until_{};      // A singleton waits this long after a pause.
+  SteadyTime held_until_{};      // After a pause, a singleton waits until this time.
   std::optional<SteadyTime> cut_off_since_;
   SteadyTime peers_seen_ = SteadyTime::min();
   bool has_left_peers_ = false;
-  bool has_kept_samples_ = false;  // In the last round, some waited for a handover to this node.
+  bool has_kept_samples_ = false;  // In the last round, samples waited for a handover.
   bool is_held_ = false;           // No result is counted or sent here.
   std::string node_label_;
-  std::vector<std::string> cut_off_nodes_;  // These have been on this side since the split.
-  std::deque<std::string> waiting_;         // Rows of records, the oldest first.
-  std::map<std::string, bool> busy_nodes_;  // The value says whether the node is getting arrears.
-  std::set<std::string> failed_nodes_;      // These haven't taken the last records for them.
+  std::vector<std::string> cut_off_nodes_;  // The nodes on this side since the split.
+  std::deque<std::string> waiting_;         // Batches of encoded records, the oldest first.
+  // True if the node is being sent totals or overdue samples.
+  std::map<std::string, bool> busy_nodes_;
+  std::set<std::string> failed_nodes_;  // Nodes that didn't take their last records.
   std::set<std::string> asked_nodes_;
-  std::set<std::string> watched_nodes_;  // A call of ask_for_answer() is under way.
+  std::set<std::string> watched_nodes_;  // Nodes with a pending ask_for_answer().
   std::map<std::string, SteadyTime> unanswered_since_;
   Duration watch_interval_{};
   SteadyTime next_watch_;
   std::string last_error_;
   std::string problem_;
   std::atomic<size_t> waiting_bytes_ = 0;
-  std::atomic<bool> is_silent_ = false;  // It is cut off, and has no label of its own yet.
+  std::atomic<bool> is_silent_ = false;  // This node is cut off and has no label yet.
 
   Mutex mutex_;
   std::vector<std::string> received_ GUARDED_BY(mutex_);
-  std::set<std::string, std::less<>> lacking_ GUARDED_BY(mutex_);  // They lack this component.
-  std::set<std::string> doubted_ GUARDED_BY(mutex_);  // These workers have asked for a twin.
+  std::set<std::string, std::less<>> lacking_ GUARDED_BY(mutex_);  // Nodes without this component.
+  // Owners that have asked for a twin component.
+  std::set<std::string> doubted_ GUARDED_BY(mutex_);
   uint64_t ring_key_ GUARDED_BY(mutex_) = 0;
   Copies copies_ GUARDED_BY(mutex_);
-  // This node takes these for workers, and has none of their totals or overdue samples.
+  // The nodes that count as owners, and for which this node holds no totals or overdue samples.
   std::set<std::string, std::less<>> handed_over_ GUARDED_BY(mutex_);
 };
 

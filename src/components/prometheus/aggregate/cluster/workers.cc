@@ -6,7 +6,7 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration asking_interval = 2s;
-// The nodes beyond a split vanish one by one, within this time.
+// The nodes on the other side of a network split vanish one by one, within this time.
 constexpr Duration split_time_max = 5min;
 
 bool has_node(const cluster::Ring& ring, const std::string& name) {
@@ -22,8 +22,8 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
   self_ = view.self;
   const bool is_newcomer = !takes_part_ || is_cut_off();
   for (const std::string& name : members_ring_.names()) {
-    // Those that were there first keep their work until they say otherwise. A newcomer gets none
-    // until it has answered.
+    // Members that were there before this node keep their results until they say otherwise. A new
+    // member gets none until it has answered.
     if (name != self_)
       members_.try_emplace(name, Member{.is_worker = is_newcomer, .came_at = clock.steady()});
   }
@@ -37,7 +37,7 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
                 [&](const auto& member) { return !has_node(members_ring_, member.first); });
   if (!members_.empty() || view.has_had_peers) past_ = Past::unknown;
   is_stranded_ = view.is_cut_off && !view.has_had_peers && past_ == Past::unknown;
-  // A side without workers sends no results.
+  // The other side of a split only matters if it has workers, since only they send results.
   is_split_off_ = view.is_cut_off && view.has_had_peers &&
                   (is_split_off_ || are_all_workers_ || clock.steady() < misses_worker_until_);
 }

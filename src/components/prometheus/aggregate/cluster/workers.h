@@ -17,15 +17,15 @@ class Workers {
   // the same name, or that hasn't said which it has, is a worker too.
   enum class Answer : uint8_t { none, runs_component, has_other_rules, lacks_component, runs_twin };
 
-  // Takes the members that take part now.
+  // Updates the list of members that currently take part in the cluster.
   void follow(const ClusterView& view, const Clock& clock);
   void note_answer(const std::string& member, Answer answer);
   void ask_again(const std::string& member);
-  // A singleton may run on any member, without being there now.
+  // A singleton may run on any member later, so all members can count as workers.
   void take_all_for_workers(bool are_all) { are_all_workers_ = are_all; }
   // Returns the members whose answer is missing or may have changed.
   std::vector<std::string> members_to_ask(SteadyTime now);
-  // Returns when each newcomer came that hasn't said whether it is a worker.
+  // Returns the arrival times of the new members that haven't said whether they are workers.
   std::vector<SteadyTime> silent_newcomers() const;
   const cluster::Ring& ring();
 
@@ -38,7 +38,7 @@ class Workers {
     return is_split_off_ || past_ == Past::with_peers || is_stranded_ ||
            has_answer(Answer::runs_twin);
   }
-  // Tells whether that is only presumed, because it knows of no peers and has failed to join.
+  // Tells whether this node only presumes to be cut off: it knows no peers and failed to join.
   bool is_stranded() const { return is_stranded_; }
   bool has_answer(Answer answer) const;
   // Tells whether some member may send raw what this node would count.
@@ -56,7 +56,7 @@ class Workers {
     SteadyTime next_request;
   };
 
-  std::map<std::string, Member> members_;  // This node isn't among them.
+  std::map<std::string, Member> members_;  // All members except this node.
   cluster::Ring members_ring_;
   cluster::Ring ring_;
   std::string self_;

@@ -14,7 +14,7 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// The index is the function.
+// Indexed by the output's function.
 constexpr std::array<std::string_view, 6> function_names = {"sum",     "min",   "max",
                                                             "average", "count", "quantile"};
 

@@ -1,4 +1,4 @@
-// A rule that is ready for use, and the way in which the type of a series is found.
+// A compiled aggregation rule, and the functions that find the type of a series.
 #pragma once
 
 #include <memory>
@@ -10,13 +10,13 @@
 
 namespace alloy::prometheus::aggregate {
 
-// The numbers are stored.
+// The numeric values are stored on disk, so they must not change.
 enum class Kind : uint8_t { unknown = 0, counter = 1, gauge = 2 };
 
 Kind kind_of(FamilyType type);
 // Returns what the label __type__ says.
 Kind labelled_kind(std::span<const Label> labels);
-// Goes by the suffix of the name. Never returns `unknown`.
+// Guesses the type from the suffix of the metric's name. Never returns `unknown`.
 Kind guess_kind(std::span<const Label> labels);
 
 struct Output {
@@ -45,7 +45,7 @@ struct Rule {
   SeriesSelector selector;
   Grouping grouping;
   Kind kind = Kind::unknown;
-  std::vector<Output> outputs;  // It isn't empty, and the quantiles come last.
+  std::vector<Output> outputs;  // Never empty. The quantiles come last.
   // The type and the outputs as they travel in records, so that an owner needn't have the rule.
   std::string recipe;
   std::string prefix;

@@ -13,13 +13,13 @@ namespace {
 using Matcher = LogSelector::Matcher;
 using Operation = LogSelector::Operation;
 
-// So few rules are simply tried.
+// Up to this many rules are simply tried one by one.
 constexpr size_t tried_directly_max = 4;
 constexpr std::string_view any_case = "(?i)";
 
 // Texts are listed and looked up in lower case, so that a pattern may ignore the case.
 std::string folded(std::string_view text) {
-  // Only the Kelvin sign and the long s are equal to a letter of ASCII then.
+  // The Kelvin sign and the long s are the only other characters that fold to ASCII letters.
   constexpr std::string_view kelvin = "\u212a";
   constexpr std::string_view long_s = "\u017f";
   std::string lower;
@@ -45,7 +45,7 @@ std::optional<size_t> token_size(std::string_view pattern) {
     end = pattern.find_first_not_of("0123456789,", 1);
     if (!is_one_of(end, "}")) return std::nullopt;
   } else if (pattern.starts_with('[')) {
-    // A bracket that comes first belongs to the class.
+    // A closing bracket at the start of a character class is a member of the class.
     end = pattern.find_first_of("[]\\", is_one_of(1, "^") ? 3 : 2);
     if (!is_one_of(end, "]") || is_one_of(1, "[\\") || pattern.starts_with("[^\\") ||
         pattern.starts_with("[^["))
@@ -85,7 +85,7 @@ std::vector<std::vector<std::string>> plain_texts_of(std::string_view pattern) {
 // if the pattern has outer alternatives.
 std::optional<std::string> spelled_out(std::string_view pattern) {
   constexpr size_t repeated_bytes_max = 64 << 10;
-  std::vector<size_t> marks;  // These are the places of the group's brackets and bars.
+  std::vector<size_t> marks;  // The positions of the group's parentheses and bars.
   bool is_closed = false;
   int depth = 0;
   for (size_t place = 0; place < pattern.size();) {
@@ -142,7 +142,7 @@ void add_listings(std::string_view pattern, std::vector<Listing>& listings) {
   if (alternatives.size() == 1) {
     for (const std::string& text : alternatives.front()) listings.push_back({{text}, true});
   } else {
-    // The longest text is mostly the rarest, unless it is an ending such as _total.
+    // The longest text is usually the rarest, unless it is a suffix such as _total.
     Listing longest{.is_anywhere = true};
     Listing first{.is_anywhere = true};
     for (const std::vector<std::string>& texts : alternatives) {
@@ -178,7 +178,7 @@ std::vector<std::pair<std::string_view, Listing>> listings_of(const SeriesSelect
       listings.emplace_back(matcher.label, std::move(listing));
     if (matcher.label == metric_name_label && matcher.expression) has_name_pattern = true;
   }
-  // Unlisted rules are sorted out once per name, which is better.
+  // A rule with a name pattern is better left unlisted: those rules are filtered once per name.
   if (listings.empty() && has_name_pattern) return {};
   for (const Matcher& matcher : selector.matchers()) {
     if (matcher.label != metric_name_label && !matcher.accepts(""))
@@ -190,7 +190,7 @@ std::vector<std::pair<std::string_view, Listing>> listings_of(const SeriesSelect
 // A label, an operation and a value, as in a matcher. The value may be one alternative of a
 // pattern.
 struct Demand {
-  std::string_view label;  // The rule owns the text.
+  std::string_view label;  // The rule owns the label's text.
   Operation operation = Operation::equal;
   bool is_alternative = false;
   std::string value;
@@ -211,7 +211,7 @@ std::vector<Demand> demands_of(const Matcher& matcher) {
   return demands;
 }
 
-// The value has the positions of the rules that make the demand, in their order.
+// Maps each condition to the positions of the rules that have it, in order.
 std::map<Demand, std::vector<size_t>> demands_of(std::span<const RulePointer> rules) {
   std::map<Demand, std::vector<size_t>> demands;
   for (size_t position = 0; position < rules.size(); ++position) {
@@ -235,8 +235,8 @@ RuleIndex::RuleIndex(std::vector<RulePointer> rules, Purpose purpose) : rules_(s
   find_conditions();
 }
 
-// The listing with the shortest lists is chosen, so rules that share a name or its beginning are
-// told apart by another text.
+// A rule is indexed under the text with the fewest other rules, so rules that share a name or a
+// prefix are told apart by another text.
 void RuleIndex::add(size_t position, Purpose purpose) {
   Beginnings* best = nullptr;
   Listing best_listing;
@@ -247,7 +247,7 @@ void RuleIndex::add(size_t position, Purpose purpose) {
     // The shortest list comes first, since rules may share one of their alternatives.
     std::vector<size_t> sizes;
     for (const std::string& text : listing.texts) sizes.push_back(listed.rules[text].size());
-    // Far more series have a label than one of its values.
+    // Far more series have a label at all than have one particular value of it.
     if (listing.texts.front().empty()) sizes.front() += tried_directly_max;
     const std::pair size(std::ranges::min(sizes), std::ranges::max(sizes));
     if (size >= best_size) continue;
@@ -268,7 +268,7 @@ void RuleIndex::add(size_t position, Purpose purpose) {
 
 void RuleIndex::find_conditions() {
   constexpr size_t conditions_per_rule_max = 8;
-  // Alternatives that the same rules refuse are one pattern again, which is faster than many.
+  // Alternatives that the same rules exclude are joined into one pattern, which is faster.
   std::map<std::pair<std::string_view, std::vector<size_t>>, size_t> patterns;
   for (const auto& [demand, sharing] : demands_of(rules_)) {
     const auto& [label, operation, is_alternative, value] = demand;
@@ -302,7 +302,7 @@ void RuleIndex::exclude_alike(size_t position, std::span<const Label> labels,
     if (!matcher.expression &&
         (matcher.operation == Operation::matches || matcher.operation == Operation::not_matches)) {
       auto expression = RegularExpression::create(matcher.value);
-      // One that has become too large excludes nothing.
+      // A joined pattern that is too large to compile excludes no rule.
       if (!expression) sharing.clear();
       matcher.expression = std::move(expression).value_or(RegularExpression());
     }
@@ -364,7 +364,7 @@ std::vector<size_t> RuleIndex::candidates(std::span<const Label> labels) const {
 }
 
 RulePointer RuleIndex::first_match(std::span<const Label> labels) const {
-  // Apart from `up`, no rule takes a series that a selector without matchers leaves alone.
+  // Series that even an empty selector wouldn't aggregate match no rule, except for `up`.
   if (value_of(labels, metric_name_label) != "up" && !SeriesSelector().aggregates(labels))
     return nullptr;
   Findings findings;

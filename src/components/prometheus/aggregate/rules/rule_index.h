@@ -10,10 +10,9 @@
 
 namespace alloy::prometheus::aggregate {
 
-// Each rule is listed under the texts that one of its labels must begin with, or else contain. That
-// doesn't help with negative matchers. But many rules only refuse the same series if they have a
-// condition in common, so a rule that fails takes those with the same reason along. Not
-// thread-safe.
+// Each rule is indexed by the texts that one of its labels must begin with or contain. That doesn't
+// help with negative matchers. But rules that refuse the same series usually share a condition, so
+// when one rule fails, all rules with the failed condition are skipped. Not thread-safe.
 class RuleIndex {
  public:
   // An index for results lists a rule only under labels that it keeps. It answers may_produce().
@@ -26,7 +25,7 @@ class RuleIndex {
   // These return null if there is no such rule.
   RulePointer first_match(std::span<const Label> labels) const;
   RulePointer with_key(uint64_t key) const;
-  // Tells whether a rule without a prefix may take series that these labels are left of.
+  // Tells whether a rule without a prefix may produce a result with these labels.
   bool may_produce(std::span<const Label> result) const;
   // Returns the positions of the rules that first_match() may try.
   std::vector<size_t> candidates(std::span<const Label> labels) const;
@@ -35,7 +34,7 @@ class RuleIndex {
 
  private:
   struct Beginnings {
-    std::map<size_t, bool> lengths;  // The value says whether such a text may stand anywhere.
+    std::map<size_t, bool> lengths;  // True for a length whose texts may stand anywhere.
     std::map<std::string, std::vector<size_t>, std::less<>> rules;
   };
 
@@ -54,7 +53,8 @@ class RuleIndex {
 
   void add(size_t position, Purpose purpose);
   void find_conditions();
-  // Follows the failure of a rule. If `only_label` isn't empty, other labels are unknown.
+  // After a rule fails, excludes those that fail alike. `only_label`, if set, is the one known
+  // label.
   void exclude_alike(size_t position, std::span<const Label> labels, std::string_view only_label,
                      Findings& findings) const;
   std::vector<size_t> unlisted_for(std::string_view name) const;
@@ -63,12 +63,12 @@ class RuleIndex {
   std::unordered_map<uint64_t, size_t> by_key_;
   std::map<std::string, Beginnings, std::less<>> by_label_;
   std::vector<size_t> unlisted_for_all_names_;
-  std::vector<size_t> unlisted_;  // These have a matcher for the name.
-  // Remembers which of those accept a metric's name.
+  std::vector<size_t> unlisted_;  // Unindexed rules, which have a matcher for the name.
+  // Caches which of the unindexed rules accept each metric name.
   mutable std::map<std::string, std::vector<size_t>, std::less<>> by_name_;
   mutable size_t by_name_bytes_ = 0;
   mutable std::vector<Condition> conditions_;
-  std::vector<std::vector<size_t>> conditions_of_;  // The index is the position of the rule.
+  std::vector<std::vector<size_t>> conditions_of_;  // Indexed by the rule's position.
   mutable size_t tries_ = 0;
 };
 

@@ -125,7 +125,7 @@ class Reader {
   Result<> set_of_worker(std::string_view name, double value, MetricLabels labels);
 
   MetricFamilies& out_;
-  std::map<std::pair<std::string_view, MetricLabels>, size_t> places_;  // In their families.
+  std::map<std::pair<std::string_view, MetricLabels>, size_t> places_;  // Indices within families.
   std::string version_ = "UNKNOWN";
   std::string mpm_ = "UNKNOWN";
   std::string balancer_ = "UNKNOWN";
@@ -174,7 +174,7 @@ Result<> Reader::set_of_worker(std::string_view name, double value, MetricLabels
   return {};
 }
 
-// ProxyBalancer[0]Name, then ProxyBalancer[0]Worker[0]Name and what that worker does.
+// Reads the lines ProxyBalancer[0]Name, ProxyBalancer[0]Worker[0]Name and the worker's values.
 Result<> Reader::read_balancer(std::string_view key, std::string_view value) {
   const auto labels = [this] { return MetricLabels{{"balancer", balancer_}, {"worker", worker_}}; };
   const auto set = [&](std::string_view metric) -> Result<> {
@@ -183,7 +183,7 @@ Result<> Reader::read_balancer(std::string_view key, std::string_view value) {
     TRY(const double count, number(digits));
     return set_of_worker(metric, count, labels());
   };
-  // Each sample of a worker repeats these texts.
+  // Names are truncated, since each sample of a worker repeats them.
   constexpr size_t name_bytes_max = 512;
   value = cut_at_character(value, name_bytes_max);
   if (key.ends_with("]Name")) {
@@ -229,7 +229,7 @@ void Reader::finish() {
   for (const auto& [type, seconds] : cpu_seconds_)
     set_metric(out_, "apache_cpu_time_ms_total", 1000 * seconds, {{"type", std::string(type)}});
   set_metric(out_, "apache_info", 1, {{"mpm", mpm_}, {"version", version_}});
-  // Also where the page doesn't say.
+  // The CPU load is reported as 0 if the page lacks it.
   if (!out_.contains("apache_cpuload")) set_metric(out_, "apache_cpuload", 0);
 }
 

@@ -146,7 +146,7 @@ void add_metrics(JsonNode answer, const Asked& asked, const std::string& resourc
     for (const JsonNode& series : metric["timeseries"].elements()) {
       std::string subject = resource;
       const auto dimensions = read_dimensions(series, subject);
-      subject = to_lower(subject);  // Azure spells it now like this and then like that.
+      subject = to_lower(subject);  // Azure's capitalization varies.
       const auto known = tags.find(subject);
       Labels labels = labels_of(asked, subject, known == tags.end() ? nullptr : &known->second);
       add_dimensions(dimensions, labels);

@@ -38,12 +38,12 @@ struct Asked {
 
 using Tags = std::map<std::string, std::string>;
 
-// Adds the newest values. `resource` is empty if the answer is about many, and says itself which;
-// `tags` has those of each by its lower-case id.
+// Adds the newest values. `resource` is empty if the answer covers many resources and names them
+// itself. `tags` has the tags of each resource by its lower-case id.
 void add_metrics(JsonNode answer, const Asked& asked, const std::string& resource,
                  const std::map<std::string, Tags>& tags, const Templates& templates, Output& out);
 
-// Return G and N of "/subscriptions/S/resourceGroups/G/providers/P/T/N".
+// These return the group G and name N in "/subscriptions/S/resourceGroups/G/providers/P/T/N".
 std::string group_of(std::string_view resource);
 std::string name_of(std::string_view resource);
 

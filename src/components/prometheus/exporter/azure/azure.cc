@@ -42,7 +42,8 @@ Result<Cloud> find_cloud(std::string_view name) {
   if (cloud == "azurechinacloud") return plain("https://management.chinacloudapi.cn");
   if (cloud == "azuregovernmentcloud" || cloud == "azureusgovernmentcloud")
     return plain("https://management.usgovcloudapi.net");
-  if (cloud != "azureprivatecloud" && cloud != "azurepprivatecloud")  // They misspell it.
+  // A misspelling is accepted too.
+  if (cloud != "azureprivatecloud" && cloud != "azurepprivatecloud")
     return fail("unknown azure_cloud_environment " + quote(name));
   const char* text = std::getenv("AZURE_CLOUD_CONFIG");
   if (text == nullptr) return fail("a private cloud is described in $AZURE_CLOUD_CONFIG");
@@ -73,7 +74,7 @@ class Azure final : public MetricsSource {
     std::string subscription;
   };
   struct Found {
-    std::map<std::string, std::string> subscriptions;  // Names by id.
+    std::map<std::string, std::string> subscriptions;  // Subscription names by id.
     std::vector<Resource> resources;
     std::map<std::string, Tags> tags;
   };
@@ -94,7 +95,7 @@ class Azure final : public MetricsSource {
 
 // `path` may be the whole URL of a next page. Without a body it is a GET.
 Task<Result<JsonDocument>> Azure::ask(Scrape scrape, std::string path, std::string body) {
-  // Azure refuses what is too much at once, and says when to come again.
+  // Azure throttles too many requests at once, and says when to retry.
   clouds::Retries retries(real_clock());
   while (true) {
     CO_TRY(const auto token, co_await get_token_(scrape.stop));
@@ -165,7 +166,7 @@ Task<Result<>> Azure::find_resources(Scrape scrape, Found* out) {
   co_return Result<>();
 }
 
-// Regions are asked as a whole; only the resources' list has their tags.
+// A query for a whole region returns no tags, so they come from the list of resources.
 Task<Result<>> Azure::find_tags(Scrape scrape, Found* out) {
   if (arguments_.included_resource_tags.empty()) co_return Result<>();
   for (const std::string& subscription : arguments_.subscriptions) {

@@ -15,7 +15,7 @@ std::string text_as_yaml(const std::string& text) {
   std::string block = text.starts_with(' ') || text.starts_with('\n') ? "|4" : "|";
   if (!text.ends_with('\n')) block += '-';
   if (text == "\n" || text.ends_with("\n\n")) block += '+';
-  // The library lets a leading line break end the line of the header.
+  // As in Go's yaml.v3, a leading line break of the text also ends the block's header line.
   if (!text.starts_with('\n')) block += '\n';
   const size_t size = text.size() - (text.ends_with('\n') ? 1 : 0);
   for (const std::string_view line : split(std::string_view(text).substr(0, size), '\n'))

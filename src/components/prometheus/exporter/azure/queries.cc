@@ -51,7 +51,7 @@ std::string metrics_path(const Arguments& arguments, const std::string& place,
                          std::span<const std::string> metrics, const std::string& region) {
   std::multimap<std::string, std::string> query = {
       {"api-version", "2021-05-01"},
-      // Not every metric has values for such short periods as others.
+      // Azure may adjust the interval, since not every metric has values for short periods.
       {"AutoAdjustTimegrain", "true"},
       {"ValidateDimensions", arguments.validate_dimensions ? "true" : "false"},
       {"interval", arguments.interval},

@@ -21,7 +21,7 @@ bool is_path_match(std::string_view path, std::string_view prefix) {
   return path.size() == prefix.size() || prefix.ends_with('/') || path[prefix.size()] == '/';
 }
 
-// The folder of a path: what a cookie is for when it doesn't say.
+// Returns the folder of a URL path, which is the default path of a cookie.
 std::string folder_of(std::string_view path) {
   const size_t slash = path.rfind('/');
   return slash == path.npos || slash == 0 ? "/" : std::string(path.substr(0, slash));
@@ -48,7 +48,7 @@ void CookieJar::take(const net::Url& url, const net::Headers& answer) {
       if (at != parts[i].npos) value = trim(parts[i].substr(at + 1));
       if (net::equals_ignoring_case(key, "Domain") && !value.empty()) {
         if (value.starts_with('.')) value.remove_prefix(1);
-        // Not for a whole top-level domain.
+        // A cookie can't be set for a whole top-level domain.
         is_ours = is_ours && (value.contains('.') || value == cookie.domain) &&
                   is_domain_match(cookie.domain, value, true);
         cookie.is_for_subdomains = true;

@@ -1,4 +1,4 @@
-// The cookies of one chain of redirects (RFC 6265, as far as a chain of that length can tell).
+// The cookies of one chain of redirects (the parts of RFC 6265 that matter for so short a time).
 #pragma once
 
 #include <string>
@@ -12,9 +12,9 @@ namespace alloy::prometheus::exporter_blackbox {
 
 class CookieJar {
  public:
-  // Keeps what the answer from `url` sets.
+  // Stores the cookies that the response from `url` sets.
   void take(const net::Url& url, const net::Headers& answer);
-  // The Cookie field of a request; empty: none.
+  // Returns the Cookie header for a request to `url`, or an empty text.
   std::string give(const net::Url& url) const;
 
  private:

@@ -15,7 +15,7 @@ namespace {
 
 std::unexpected<Error> broken() { return fail("dns: bad message", ErrorKind::invalid); }
 
-// A byte of a name or text: "\" before what means something, "\DDD" for what can't be shown.
+// Appends a byte in zone file syntax: "\" before special characters, "\DDD" for unprintable ones.
 void append_byte(std::string& out, unsigned char byte, std::string_view special) {
   if (special.contains(static_cast<char>(byte))) {
     out += '\\';
@@ -31,7 +31,7 @@ std::string hex(std::string_view bytes, bool is_upper) {
   return is_upper ? ascii::upper(to_hex(bytes)) : to_hex(bytes);
 }
 
-// "YYYYMMDDHHmmSS"
+// Formats the time as "YYYYMMDDHHmmSS".
 std::string time_text(uint32_t unix_seconds) {
   const auto time = static_cast<time_t>(unix_seconds);
   std::tm parts{};
@@ -44,7 +44,7 @@ class Reader : public net::DnsReader {
  public:
   using DnsReader::DnsReader;
 
-  // With the final dot.
+  // Reads a domain name, and returns it with the final dot.
   std::string name() {
     std::string out;
     for (const std::string& label : labels()) {
@@ -53,7 +53,7 @@ class Reader : public net::DnsReader {
     }
     return out.empty() ? "." : out;
   }
-  // A character-string in quotes.
+  // Reads a DNS character-string, and returns it in quotes.
   std::string quoted() {
     std::string out = "\"";
     for (const unsigned char byte : bytes(number(1))) append_byte(out, byte, "\"\\");
@@ -123,7 +123,7 @@ std::string strings_text(Reader& reader, size_t end) {
   return out;
 }
 
-// Types whose data has text, names or numbers of fixed size.
+// Formats the data of record types that consist of texts, names or numbers of fixed size.
 std::optional<std::string> simple_data(Reader& reader, std::string_view type, size_t end) {
   if (type == "A" && end - reader.at() == 4) return address_text(AF_INET, reader.bytes(4));
   if (type == "AAAA" && end - reader.at() == 16) return address_text(AF_INET6, reader.bytes(16));
@@ -142,7 +142,7 @@ std::optional<std::string> simple_data(Reader& reader, std::string_view type, si
   return std::nullopt;
 }
 
-// Types of DNSSEC and its kin.
+// Formats the data of DNSSEC records and related types.
 std::optional<std::string> signed_data(Reader& reader, std::string_view type, size_t end) {
   if (type == "CAA") return caa_text(reader, end);
   if (type == "RRSIG") return signature_text(reader, end);
@@ -194,7 +194,7 @@ Result<DnsRecord> read_record(Reader& reader) {
   if (type == "SOA") data = soa_text(reader, record);
   if (!data) data = simple_data(reader, type, end);
   if (!data) data = signed_data(reader, type, end);
-  // RFC 3597, section 5.
+  // Other types are written in the generic form of RFC 3597, section 5.
   if (!data) data = fmt::format("\\# {} {}", size, hex(reader.until(end), false));
   if (reader.is_broken() || reader.at() != end) return broken();
   record.text =

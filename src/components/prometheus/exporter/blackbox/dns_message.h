@@ -13,7 +13,7 @@
 namespace alloy::prometheus::exporter_blackbox {
 
 struct DnsRecord {
-  std::string text;                // "example.com.\t300\tIN\tA\t192.0.2.1"
+  std::string text;                // For example, "example.com.\t300\tIN\tA\t192.0.2.1".
   std::optional<uint32_t> serial;  // Only for SOA records.
 };
 

@@ -27,7 +27,7 @@ struct Server {
   uint16_t port = 0;
 };
 
-// The request and response of an exchange.
+// The timings and the reply of one DNS query.
 struct Exchanged {
   Duration connecting{};
   Duration asking{};
@@ -40,11 +40,11 @@ std::unexpected<Error> io_error(std::string_view what, const error_code& error) 
   return fail(fmt::format("{}: {}", what, net::errno_text(error.value())));
 }
 
-// Ends what a socket is at when the time is up.
+// Cancels the socket's pending operations at the deadline.
 struct Alarm {
   Alarm(const std::shared_ptr<udp::socket>& socket, SteadyTime deadline)
       : timer(socket->get_executor(), deadline) {
-    // It may run when the socket is gone already.
+    // The timer's handler may run after the socket is destroyed.
     timer.async_wait([weak = std::weak_ptr(socket)](const error_code& error) {
       error_code ignored;
       const auto alive = weak.lock();
@@ -190,7 +190,7 @@ bool are_valid(Probe& probe, const std::vector<DnsRecord>& records, const Record
     all_match = all_match && *all == rules.fail_if_all_match.size();
     any_matches = any_matches || *one > 0;
   }
-  // Grafana Alloy's sense of this rule: it fails unless all match.
+  // Despite its name, this rule fails unless all records match, as in Grafana Alloy.
   if (!rules.fail_if_all_match.empty() && !all_match) {
     probe.error("Not all RRs matched regexp");
     return false;

@@ -12,7 +12,7 @@ namespace {
 constexpr std::array<std::string_view, 4> statuses = {"UNKNOWN", "SERVING", "NOT_SERVING",
                                                       "SERVICE_UNKNOWN"};
 
-// HealthCheckResponse{status = 1}: an enum, of which 0 is not written.
+// Reads the status, field 1 of a HealthCheckResponse. The value 0 isn't encoded.
 std::optional<size_t> serving_status(std::string_view message) {
   ProtobufReader fields(message);
   size_t status = 0;
@@ -59,7 +59,7 @@ Task<bool> probe_grpc(Probe* probe) {
   net::grpc::Response response;
   const AnyExecutor executor = co_await boost::asio::this_coro::executor;
   if (auto client = net::grpc::Client::create(executor, probe->blocking, std::move(options))) {
-    ProtobufWriter request;  // HealthCheckRequest{service = 1}.
+    ProtobufWriter request;  // A HealthCheckRequest has the service in field 1.
     if (!grpc.service.empty()) request.text(1, grpc.service);
     response =
         co_await (*client)->call("/grpc.health.v1.Health/Check", request.bytes(),
@@ -78,7 +78,7 @@ Task<bool> probe_grpc(Probe* probe) {
   if (grpc.tls && is_answered) {
     probe->set("probe_grpc_ssl", 1);
     probe->set_tls(tls);
-    // This prober tells nothing of verified chains.
+    // The gRPC prober doesn't report on verified certificate chains.
     probe->metrics.erase("probe_ssl_last_chain_expiry_timestamp_seconds");
   }
   probe->set("probe_grpc_status_code", static_cast<int>(response.status.code));

@@ -101,7 +101,7 @@ void read_oauth2(const YamlNode& node, net::HttpClientOptions& client, YamlError
     errors.refuse("at most one of oauth2 client_secret, client_secret_file must be configured");
 }
 
-// values, secrets and files of each header.
+// Reads the values, secrets and files of each header.
 void read_http_headers(const YamlNode& node, HttpModule& http, YamlErrors& errors) {
   const YamlMapping checked(node, "map[string]config.Header", errors);
   for (const YamlMember& header : node.members) {
@@ -120,7 +120,7 @@ void read_http_headers(const YamlNode& node, HttpModule& http, YamlErrors& error
   }
 }
 
-// "10MB", "1.5GiB": powers of 1024 whatever the spelling, as Grafana Alloy has it.
+// Parses "10MB" or "1.5GiB". As in Grafana Alloy, all units are powers of 1024.
 std::optional<uint64_t> parse_size(std::string_view text) {
   const size_t unit_at = text.find_first_not_of("0123456789.");
   const auto number = parse_double(text.substr(0, unit_at));
@@ -257,7 +257,7 @@ void read_http_module(const YamlNode& node, HttpModule& http, YamlErrors& errors
   bool stays = false;
   if (fields.read("no_follow_redirects", stays)) http.follow_redirects = !stays;
   fields.refuse_others();
-  http.client.follow_redirects = false;  // The prober follows them itself: it counts.
+  http.client.follow_redirects = false;  // The prober follows and counts redirects itself.
   if (!http.body.empty() && !http.body_file.empty())
     errors.refuse("setting body and body_file both are not allowed");
   for (const auto& [name, value] : http.headers) {

@@ -1,4 +1,4 @@
-// The http prober: one request with its redirects, timed by phase, and what its answer must be.
+// The http prober makes a request with its redirects, times each phase, and checks the response.
 #include <charconv>
 
 #include <fmt/format.h>
@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::string_view durations = "probe_http_duration_seconds";
 constexpr int redirects_max = 10;
-// A body that expressions are to look at is kept; this is how much of it can be.
+// The maximum size of a body that is kept for matching regular expressions.
 constexpr size_t kept_bytes_max = 512 << 20;
 
 // The body of the response: decoded, counted, and kept if it is needed.
@@ -54,12 +54,12 @@ class Body {
   std::unique_ptr<net::ContentDecoder> decoder_;
 };
 
-// One request of the chain, and what came of it.
+// One request in a chain of redirects, and its outcome.
 struct Hop {
   net::Url url;
   std::string method;
   std::string_view body;
-  std::string address;  // To connect to; empty: whatever the name says.
+  std::string address;  // The IP to connect to. If empty, the host name is resolved.
   bool is_first_host = true;
   net::ExchangeTrace trace;
   std::optional<net::Response> head;
@@ -76,7 +76,7 @@ class HttpProbe {
   Result<std::shared_ptr<net::HttpClient>> client(const Hop& hop) const;
   net::Headers headers(const Hop& hop) const;
   Task<> ask();
-  // Tells whether another request is necessary, which is then hop_.
+  // Tells whether a redirect needs another request, which is then in `hop_`.
   bool follow();
   bool is_success();
   bool is_status_valid() const;
@@ -95,7 +95,7 @@ class HttpProbe {
   std::string referer_;
   int redirects_ = 0;
   size_t round_ = 0;
-  bool stays_ = false;  // A redirect that was not followed: its body is not read.
+  bool stays_ = false;  // A redirect wasn't followed, so its body isn't read.
 };
 
 bool is_redirect(const net::Response& response) {
@@ -348,7 +348,7 @@ bool HttpProbe::is_success() {
 
 void HttpProbe::tell_phases(bool is_last) {
   const net::ExchangeTrace& trace = hop_.trace;
-  // The first lookup was ours.
+  // The first DNS lookup was made and timed by the prober itself.
   if (round_++ > 0) probe_.add_phase(durations, "resolve", trace.name_resolved);
   if (trace.connected == Duration::zero()) return;
   const bool is_tls = hop_.url.scheme == "https";

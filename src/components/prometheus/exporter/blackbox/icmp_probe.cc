@@ -29,14 +29,14 @@ using boost::system::error_code;
 constexpr std::string_view usual_payload = "Prometheus Blackbox Exporter";
 constexpr size_t icmp_head_size = 8;
 
-// Shared by all probes, so that no two in flight look alike.
+// All probes share the sequence counter, so that no two echo requests in flight look alike.
 std::atomic<uint16_t> last_sequence = static_cast<uint16_t>(std::random_device{}());
 
 std::unexpected<Error> errno_error(std::string_view what) {
   return fail(std::string(what) + ": " + net::errno_text(errno));
 }
 
-// RFC 1071. The kernel fills it in for IPv6 and for ping sockets.
+// Computes the checksum of RFC 1071. The kernel fills it in for IPv6 and for ping sockets.
 uint16_t checksum(std::string_view data) {
   uint32_t sum = 0;
   for (size_t i = 0; i < data.size(); i += 2) {
@@ -70,7 +70,7 @@ class Echo {
 
   Result<> open();
   Result<> send();
-  // A packet that has come: the hop limit it came with if it is our reply, -1 if that is unknown.
+  // Reads a packet. If it is our reply, returns its hop limit, or -1 if that is unknown.
   Result<std::optional<int>> receive();
   int socket() const { return socket_; }
 
@@ -206,12 +206,12 @@ Result<std::optional<int>> Echo::receive() {
   return std::optional<int>(hops);
 }
 
-// Waits for our reply. Nothing when it does not come in time.
+// Waits for our echo reply. Returns nothing if it doesn't come in time.
 Task<Result<std::optional<int>>> wait_for_reply(Probe* probe, Echo* echo) {
   const AnyExecutor strand = co_await asio::this_coro::executor;
   const auto readable = std::make_shared<asio::posix::stream_descriptor>(strand, echo->socket());
   asio::steady_timer timer(strand, probe->deadline);
-  // It may run when the descriptor is gone already.
+  // The timer's handler may run after the descriptor is destroyed.
   timer.async_wait([weak = std::weak_ptr(readable)](const error_code& error) {
     error_code ignored;
     const auto alive = weak.lock();
@@ -226,7 +226,7 @@ Task<Result<std::optional<int>>> wait_for_reply(Probe* probe, Echo* echo) {
     result = echo->receive();
     if (!result || *result) break;
   }
-  readable->release();  // The socket is the echo's.
+  readable->release();  // The Echo object owns the socket.
   co_return result;
 }
 

@@ -22,7 +22,7 @@ namespace alloy::prometheus::exporter_blackbox {
 // Finds its expression anywhere in a text, unlike RegularExpression.
 struct Pattern {
   std::string source;
-  std::shared_ptr<const re2::RE2> expression;  // Null: none.
+  std::shared_ptr<const re2::RE2> expression;  // Null if no pattern is set.
 
   static Result<Pattern> create(std::string source);
   bool matches(std::string_view text) const;
@@ -36,12 +36,12 @@ struct HeaderMatch {
 
 // Selects the address of a host to probe.
 struct AddressChoice {
-  std::string preferred_ip_protocol;  // "ip4", or anything else for ip6.
+  std::string preferred_ip_protocol;  // Any value other than "ip4" means IPv6.
   bool ip_protocol_fallback = true;
 };
 
 struct HttpModule {
-  std::vector<int64_t> valid_status_codes;  // Empty: 2xx.
+  std::vector<int64_t> valid_status_codes;  // If empty, any 2xx is valid.
   std::vector<std::string> valid_http_versions;
   AddressChoice address;
   bool skip_resolve_phase_with_proxy = false;
@@ -56,10 +56,10 @@ struct HttpModule {
   std::string body;
   std::string body_file;
   std::string compression;
-  uint64_t body_size_limit = 0;  // 0: none.
+  uint64_t body_size_limit = 0;  // 0 means no limit.
   bool follow_redirects = true;
   net::HttpClientOptions client;
-  std::vector<std::pair<std::string, std::string>> header_files;  // Header and path.
+  std::vector<std::pair<std::string, std::string>> header_files;  // Header names and file paths.
 };
 
 struct QueryResponse {
@@ -122,19 +122,19 @@ struct Module {
   IcmpModule icmp;
   DnsModule dns;
   GrpcModule grpc;
-  std::string source;  // As it was written, without its secrets.
+  std::string source;  // The module's YAML, without its secrets.
 };
 
 using Modules = std::map<std::string, std::shared_ptr<const Module>, std::less<>>;
 
-// Errors as Grafana Alloy's library has them, several lines where there are several errors.
-// Warnings go to the logger, if there is one.
+// Parses the modules. Errors are worded as in Grafana Alloy's library, one per line. Warnings go to
+// the logger, if there is one.
 Result<Modules> read_modules(std::string_view yaml, const Logger* logger = nullptr);
 
-// Parts of the above.
+// Helpers of read_modules().
 void read_http_module(const YamlNode& node, HttpModule& http, YamlErrors& errors);
 void read_tls_options(const YamlNode& node, net::TlsClientOptions& tls, YamlErrors& errors);
-// The options that are those of every HTTP client; `fields` is the mapping they stand in.
+// Reads the options that all HTTP clients share from the mapping `fields`.
 void read_client_options(YamlMapping& fields, HttpModule& http);
 void read_yaml(const YamlNode& node, YamlErrors& errors, Pattern& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, HeaderMatch& out);

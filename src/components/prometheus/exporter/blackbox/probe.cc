@@ -69,7 +69,7 @@ MetricSample& sample_of(MetricFamilies& families, std::string_view name, MetricL
   return family.samples.emplace_back(std::string(name), std::move(labels), 0);
 }
 
-// FNV-1a over the bytes of the address, as dashboards know it.
+// Hashes the address's bytes with FNV-1a, which is the value that dashboards expect.
 double address_hash(const boost::asio::ip::address& address) {
   uint32_t hash = 2'166'136'261;
   const auto add = [&](const auto& bytes) {
@@ -83,7 +83,7 @@ double address_hash(const boost::asio::ip::address& address) {
   return hash;
 }
 
-// The preferred family's first address, else any if that is allowed.
+// Returns the first address of the preferred IP family, or else any if fallback is allowed.
 std::string choose(const std::vector<std::string>& addresses, bool prefers_v4, bool falls_back) {
   for (const std::string& address : addresses)
     if (address.contains(':') != prefers_v4) return address;
@@ -107,7 +107,7 @@ void Probe::say(LogLevel level, std::string_view message, std::initializer_list<
   const std::initializer_list<std::pair<std::string, std::string>> context = {
       {"module", module_name}, {"target", target}};
   Logger(sink).with(context).log(level, message, fields);
-  // A failing probe is a finding, not a fault of the program.
+  // A failed probe is a normal result, not a fault of the program.
   if (logger.is_enabled(LogLevel::debug)) logger.with(context).debug(message, fields);
 }
 

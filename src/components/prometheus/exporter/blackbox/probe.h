@@ -1,4 +1,4 @@
-// One run of a prober: what it is to do, and what it finds out.
+// One run of a prober, with its settings and its results.
 #pragma once
 
 #include <initializer_list>
@@ -16,12 +16,12 @@
 
 namespace alloy::prometheus::exporter_blackbox {
 
-// HTTP clients that probes of one module share, for what is dear to set up: authorities, tokens.
-// Connections are never shared.
+// HTTP clients that the probes of one module share, because loading CA certificates and getting
+// tokens is expensive. Connections are never shared.
 class Clients {
  public:
   explicit Clients(AnyExecutor executor) : executor_(std::move(executor)) {}
-  // The same client for the same key; not kept where there are very many.
+  // Returns the cached client for the key. If there are very many, new ones aren't cached.
   Result<std::shared_ptr<net::HttpClient>> get(const std::string& key,
                                                const net::HttpClientOptions& options);
 
@@ -35,7 +35,7 @@ struct Probe {
   std::string module_name;
   std::shared_ptr<const Module> module;
   std::string target;
-  std::string hostname;  // A parameter of the request; empty: none.
+  std::string hostname;  // The request's `hostname` parameter, or empty.
   SteadyTime deadline;
   StopToken stop;
   AnyExecutor blocking;
@@ -59,7 +59,7 @@ struct Probe {
 
   // Sets a gauge; its help is in the table of all metrics.
   void set(std::string_view name, double value, MetricLabels labels = {});
-  // Adds to one that has a phase.
+  // Adds the duration to a metric with the label `phase`.
   void add_phase(std::string_view name, std::string_view phase, Duration duration);
   void set_tls(const net::TlsState& tls);
 
@@ -68,14 +68,14 @@ struct Probe {
   }
 };
 
-// The address to talk to, looked up if need be; tells its metrics and how long that took.
+// Returns the address to probe, resolving it if necessary. Sets its metrics and `lookup_time`.
 Task<Result<std::string>> choose_address(Probe* probe, AddressChoice choice, std::string host,
                                          Duration* lookup_time);
 
 // Tells whether a redirect names a host, whose address then has to be looked up.
 bool names_host(std::string_view location);
 
-// Each runs to its end and tells whether it was a success.
+// Each prober runs to its end and returns whether the probe succeeded.
 Task<bool> probe_http(Probe* probe);
 Task<bool> probe_tcp(Probe* probe);
 Task<bool> probe_dns(Probe* probe);

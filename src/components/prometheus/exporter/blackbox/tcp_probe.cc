@@ -1,4 +1,4 @@
-// The tcp prober: connects, and talks in lines as its module says.
+// The tcp prober connects, and then sends and expects the lines that its module specifies.
 #include <charconv>
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ class LineReader {
  public:
   explicit LineReader(net::ClientConnection& connection) : connection_(connection) {}
 
-  // False at the end of the stream.
+  // Reads the next line. Returns false at the end of the stream.
   Task<Result<bool>> next(std::string* line) {
     while (true) {
       const size_t end = buffer_.find('\n');
@@ -110,7 +110,7 @@ Task<bool> talk(Probe* probe, net::ClientConnection* connection, std::string hos
       }
     }
     if (step.starttls) {
-      lines.clear();  // Whatever came before it was said in the open.
+      lines.clear();  // Data from before STARTTLS was unencrypted, so it is dropped.
       if (!co_await start_tls(probe, connection, host)) co_return false;
     }
   }

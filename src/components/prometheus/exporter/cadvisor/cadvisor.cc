@@ -87,7 +87,7 @@ struct Arguments {
   }
 };
 
-// A label's name for what may have other characters.
+// Returns a label name, with underscores in place of invalid characters.
 std::string label_name(std::string_view prefix, std::string_view name) {
   std::string result(prefix);
   for (const char c : name) result += std::isalnum(static_cast<unsigned char>(c)) != 0 ? c : '_';
@@ -166,8 +166,8 @@ void Cadvisor::add_group(const GroupFiles& files, const std::string& name,
     add_file_systems(group, mounts, out);
     add_network(group, "1", out);
   } else if (container != nullptr && container->has_network) {
-    // The group itself has no processes if systemd runs in the container, and their numbers are
-    // zeros if we run in another one.
+    // The cgroup itself has no processes if systemd runs in the container, and it lists pids of 0
+    // if we run in another container.
     auto processes = files.processes(name);
     if (!container->process.empty()) processes = {container->process};
     if (!processes.empty()) add_network(group, processes.front(), out);
@@ -187,7 +187,7 @@ Task<Result<>> Cadvisor::collect(Scrape scrape, Metrics* out) {
   struct Found {
     std::string mounts;
     std::optional<GroupFiles> files;
-    std::vector<std::pair<std::string, std::string>> groups;  // With the containers' ids.
+    std::vector<std::pair<std::string, std::string>> groups;  // Group names and container ids.
   };
   const Found found = co_await run_blocking(blocking_, [this] {
     Found result{.mounts = read_text("/proc/self/mounts").value_or("")};

@@ -16,7 +16,7 @@ struct DiskMetric {
   std::string_view name;
   std::string_view help;
   MetricKind kind;
-  size_t field;  // In /proc/diskstats, counted from the device's number.
+  size_t field;  // The column in /proc/diskstats, counted from the device number.
   double unit;
 };
 
@@ -43,7 +43,7 @@ constexpr auto disk_metrics = std::to_array<DiskMetric>({
      MetricKind::counter, 13, 1e-3},
 });
 
-// "vda" by "254:0".
+// Maps device numbers such as "254:0" to names such as "vda".
 std::map<std::string, std::string, std::less<>> device_names() {
   std::map<std::string, std::string, std::less<>> names;
   each_line(read_text("/proc/diskstats").value_or(""),
@@ -93,7 +93,7 @@ bool is_file_system_with_disk(std::string_view type) {
 // The number of the disk that is mounted at a place.
 dev_t disk_number(const std::string& device, const std::string& place) {
   struct stat entry = {};
-  // The place alone would do, if btrfs didn't make up a number. In containers, devices are missing.
+  // stat() on the mount point gives a made-up number on btrfs, but containers lack device files.
   if (stat(device.c_str(), &entry) == 0 && S_ISBLK(entry.st_mode)) return entry.st_rdev;
   return stat(place.c_str(), &entry) == 0 ? entry.st_dev : 0;
 }
@@ -124,7 +124,7 @@ void add_disk_traffic(const Group& group, Metrics& out) {
                 "Cumulative count of bytes written", group.with({{"device", device}}), bytes);
     }
   }
-  if (group.is_root()) return;  // The disks themselves know more of it.
+  if (group.is_root()) return;  // The root group gets fuller data from the disks themselves.
   for (const auto& [number, operations] : read_operations(group, false)) {
     const std::string device = device_of(number);
     for (const auto& [operation, count] : operations) {

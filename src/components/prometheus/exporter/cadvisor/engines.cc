@@ -30,7 +30,7 @@ bool is_running(const std::string& process) {
   return is_there(fmt::format("{}/proc/{}/stat", machine_root(), process));
 }
 
-// "PATH=/bin"
+// Adds an environment variable given as "PATH=/bin".
 void add_variable(std::string_view text, Container& out) {
   const size_t equals = text.find('=');
   if (equals != text.npos) out.environment.emplace(text.substr(0, equals), text.substr(equals + 1));
@@ -57,7 +57,7 @@ Container read_docker_answer(JsonNode node) {
   return container;
 }
 
-// A map's entry: 1 is the key, 2 the value.
+// Reads an entry of a protobuf map, with the key in field 1 and the value in field 2.
 std::pair<std::string, std::string> read_entry(std::string_view message) {
   std::pair<std::string, std::string> entry;
   ProtobufReader reader(message);
@@ -213,7 +213,8 @@ Task<std::map<std::string, Container>> Engines::find(std::vector<std::string> id
     const MutexLock lock(mutex_);
     for (const std::string& id : ids) {
       const auto known = known_.find(id);
-      // Health changes, and the process when the container restarts; names hardly ever do.
+      // The cache is used unless there is a health check or a restart, since names hardly ever
+      // change.
       if (known != known_.end() && known->second && !known->second->has_health_check &&
           (known->second->process.empty() || is_running(known->second->process))) {
         found.insert(*known);

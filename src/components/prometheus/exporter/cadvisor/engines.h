@@ -21,11 +21,11 @@ struct Container {
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> environment;
   double started = 0;       // Unix seconds.
-  std::string process;      // The number of its first one; empty: unknown, or out of sight.
+  std::string process;      // The first process's pid; empty if unknown or not visible.
   bool has_network = true;  // False if it shares the network of another container.
   bool has_health_check = false;
   bool is_healthy = false;
-  bool lowers_variables = false;  // Whether their labels are in lower case: Docker's are.
+  bool lowers_variables = false;  // Docker's variables become lower-case labels.
 };
 
 struct EngineOptions {
@@ -39,9 +39,9 @@ struct EngineOptions {
 // Returns the id "a41b…" for a control group such as "/system.slice/docker-a41b….scope", or an
 // empty text.
 std::string container_id(std::string_view group);
-// The answer of containerd to a question for one container.
+// Parses containerd's response to a request for one container.
 Result<Container> read_containerd_answer(std::string_view message);
-// The same of CRI-O.
+// Parses CRI-O's response to a request for one container.
 Result<Container> read_crio_answer(std::string_view json);
 
 class Engines {
@@ -65,7 +65,8 @@ class Engines {
   const AnyExecutor executor_;
   Problems problems_;
   Mutex mutex_;
-  std::map<std::string, std::optional<Container>> known_ GUARDED_BY(mutex_);  // The key is the id.
+  // Keyed by container id.
+  std::map<std::string, std::optional<Container>> known_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::exporter_cadvisor

@@ -25,7 +25,7 @@ void list_below(const std::filesystem::path& top, std::set<std::string>& found) 
     const std::string& path = entry->path().native();
     if (entry->is_directory(ignored) && !path.ends_with(".mount"))
       found.insert(path.substr(top.native().size()));
-    entry.increment(error);  // Groups come and go meanwhile.
+    entry.increment(error);  // Groups may come and go during the walk.
   }
 }
 
@@ -61,13 +61,13 @@ std::vector<std::string_view> words_of(std::string_view text) {
 }
 
 GroupFiles::GroupFiles(std::string_view mounts) {
-  // device, mount point, type, options
+  // Each line has the device, mount point, type and options.
   each_line(mounts, [&](const std::vector<std::string_view>& words) {
     if (words.size() < 4) return;
     if (words[2] == "cgroup2" && words[1] == unified_place) unified_ = words[1];
     if (words[2] != "cgroup") return;
     for (const std::string_view option : split(words[3], ','))
-      controllers_.emplace(option, words[1]);  // "rw" and the like are no controllers; no harm.
+      controllers_.emplace(option, words[1]);  // Options such as "rw" are added too, harmlessly.
   });
 }
 

@@ -10,11 +10,11 @@
 
 namespace alloy::prometheus::exporter_cadvisor {
 
-// Where the machine's root is: "/rootfs" in a container that has it mounted there, else "".
+// Returns the host's root folder: "/rootfs" in a container that has it mounted there, else "".
 const std::string& machine_root();
 // The text of a small file; nothing if it can't be read.
 std::optional<std::string> read_text(const std::string& path);
-// The number that a file is; nothing for "max" and the like.
+// Reads a file that contains one number. Returns nothing for "max" and the like.
 std::optional<double> read_number(const std::string& path);
 std::optional<double> to_number(std::string_view text);
 std::vector<std::string_view> words_of(std::string_view text);
@@ -52,7 +52,7 @@ class GroupFiles {
                                std::string_view file) const {
     return read_number(path(controller, group, file));
   }
-  // "name value" on each line, as in memory.stat.
+  // Reads a file with "name value" on each line, such as memory.stat.
   std::map<std::string, double, std::less<>> table(std::string_view controller,
                                                    std::string_view group,
                                                    std::string_view file) const;

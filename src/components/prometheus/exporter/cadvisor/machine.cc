@@ -109,7 +109,7 @@ void Machine::add_caches(const std::string& node, const std::string& core, const
     const std::string type = attribute(folder + "/type");
     const std::string shared = attribute(folder + "/shared_cpu_list");
     if (!seen.insert(fmt::format("{} {} {}", level, type, shared)).second) continue;
-    std::string size = attribute(folder + "/size");  // "32K"
+    std::string size = attribute(folder + "/size");  // A size such as "32K".
     const double unit = size.ends_with('M') ? 1 << 20 : size.ends_with('K') ? 1 << 10 : 1;
     if (unit > 1) size.pop_back();
     // The last level belongs to the node, not to a core.
@@ -125,7 +125,8 @@ void Machine::add_caches(const std::string& node, const std::string& core, const
 
 void Machine::add_node(const std::string& node, const std::string& folder) {
   each_line(read_text(folder + "/meminfo").value_or(""),
-            [&](const std::vector<std::string_view>& words) {  // "Node 0 MemTotal: 123 kB"
+            // Lines are like "Node 0 MemTotal: 123 kB".
+            [&](const std::vector<std::string_view>& words) {
               if (words.size() > 3 && words[2] == "MemTotal:")
                 gauge("machine_node_memory_capacity_bytes",
                       "Amount of memory assigned to NUMA node.", {{"node_id", node}},
@@ -133,7 +134,7 @@ void Machine::add_node(const std::string& node, const std::string& folder) {
             });
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder + "/hugepages", error)) {
-    const std::string name = entry.path().filename();  // hugepages-2048kB
+    const std::string name = entry.path().filename();  // Like "hugepages-2048kB".
     const size_t dash = name.find('-');
     if (dash == name.npos || !name.ends_with("kB")) continue;
     const std::string size = name.substr(dash + 1, name.size() - dash - 3);
@@ -147,7 +148,7 @@ void Machine::add_node(const std::string& node, const std::string& folder) {
     gauge("machine_node_distance", "Distance between NUMA node and target NUMA node.",
           {{"node_id", node}, {"target_node_id", std::to_string(target++)}},
           to_number(distance).value_or(0));
-  std::map<std::string, std::vector<int>> threads;  // The index is the core.
+  std::map<std::string, std::vector<int>> threads;  // Keyed by core.
   std::set<std::string> caches;
   for (const auto& [number, cpu] : find_processors(folder)) {
     const std::string core = attribute(cpu + "/topology/core_id");

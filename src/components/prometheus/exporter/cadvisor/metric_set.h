@@ -37,7 +37,7 @@ enum class Kind : uint8_t {
 
 class MetricSet {
  public:
-  // Nothing given: what Grafana Alloy shows by default.
+  // If both lists are empty, the result is Grafana Alloy's default set.
   static Result<MetricSet> choose(const std::vector<std::string>& enabled,
                                   const std::vector<std::string>& disabled);
 

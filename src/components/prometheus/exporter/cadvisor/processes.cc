@@ -14,7 +14,7 @@ std::string in_process(std::string_view process, std::string_view file) {
   return fmt::format("{}/proc/{}/{}", machine_root(), process, file);
 }
 
-// "R", "S", "D": what stands behind the name, which may have blanks and brackets itself.
+// Returns the process state, such as 'R'. It follows the name, which may have blanks and brackets.
 char state_of(std::string_view process) {
   const std::string text = read_text(in_process(process, "stat")).value_or("");
   const size_t end = text.rfind(')');
@@ -68,7 +68,7 @@ void add_files(const Group& group, const std::vector<std::string>& processes, Me
         "Maximum number of threads allowed inside the container, infinity if value is zero",
         group.files.number("pids", group.name, "pids.max").value_or(0));
   if (processes.empty()) return;
-  // "Max open files            65536                65536                files"
+  // The line looks like "Max open files  65536  65536  files".
   each_line(read_text(in_process(processes.front(), "limits")).value_or(""),
             [&](const std::vector<std::string_view>& words) {
               if (words.size() < 4 || words[0] != "Max" || words[1] != "open") return;
@@ -79,7 +79,7 @@ void add_files(const Group& group, const std::vector<std::string>& processes, Me
             });
 }
 
-// Running, waiting for a processor, and how often.
+// Adds the time spent running, the time spent waiting for a CPU, and the number of time slices.
 void add_scheduling(const Group& group, const std::vector<std::string>& processes, Metrics& out) {
   std::array<double, 3> sums{};
   for (const std::string& process : processes) {
@@ -114,7 +114,7 @@ void add_referenced(const Group& group, const std::vector<std::string>& processe
 struct Interface {
   std::string_view name;
   std::string_view help;
-  size_t field;  // In /proc/net/dev, behind the name.
+  size_t field;  // The column in /proc/net/dev, after the name.
 };
 
 constexpr auto interface_metrics = std::to_array<Interface>({
@@ -151,7 +151,7 @@ void add_interfaces(const Group& group, const std::string& process, Metrics& out
   }
 }
 
-// The index is the kernel's number, from 1.
+// The TCP states in the order of the kernel's numbers, which begin at 1.
 constexpr std::array<std::string_view, 11> tcp_states = {
     "established", "synsent",   "synrecv", "finwait1", "finwait2", "timewait",
     "close",       "closewait", "lastack", "listen",   "closing"};
@@ -195,7 +195,7 @@ void add_udp(const Group& group, const std::string& process, std::string_view ve
             group.with({{"udp_state", state}}), value);
 }
 
-// Pairs of lines: "TcpExt: A B" and "TcpExt: 1 2".
+// Reads pairs of lines with names and values, such as "TcpExt: A B" and "TcpExt: 1 2".
 void add_tcp_counters(const Group& group, const std::string& process, std::string_view file,
                       std::string_view prefix, Metrics& out) {
   const std::string text = read_text(in_process(process, file)).value_or("");

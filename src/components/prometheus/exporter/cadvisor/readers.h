@@ -15,7 +15,7 @@ namespace alloy::prometheus::exporter_cadvisor {
 struct Group {
   const GroupFiles& files;
   const MetricSet& set;
-  std::string name;               // "/system.slice"
+  std::string name;               // For example, "/system.slice".
   std::vector<LabelView> labels;  // The labels of all its series.
 
   bool is_root() const { return name == "/"; }
@@ -40,12 +40,12 @@ void add_network(const Group& group, const std::string& process, Metrics& out);
 class DiskTable {
  public:
   explicit DiskTable(std::string_view text);
-  // The fields of a disk, or null. The number finds those with several names: "/dev/mapper/vg-root"
-  // is "dm-0" there.
+  // Returns the statistics of a disk, or null. The device number finds disks with several names:
+  // "/dev/mapper/vg-root" is "dm-0" in /proc/diskstats.
   const std::vector<double>* find(const std::string& device, dev_t number) const;
 
  private:
-  std::map<std::string, std::vector<double>, std::less<>> disks_;  // By name, and by number.
+  std::map<std::string, std::vector<double>, std::less<>> disks_;  // Keyed by both name and number.
 };
 
 // The machine's file systems, which count as the root group's.

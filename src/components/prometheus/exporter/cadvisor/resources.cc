@@ -103,11 +103,11 @@ std::optional<Memory> read_memory_unified(const Group& group) {
                 .inactive_file = value_of(table, "inactive_file"),
                 .faults = value_of(table, "pgfault"),
                 .major_faults = value_of(table, "pgmajfault")};
-  memory.all_faults = memory.faults;  // They count what is below the group, too.
+  memory.all_faults = memory.faults;  // These counts include the child groups.
   memory.all_major_faults = memory.major_faults;
-  if (group.is_root()) {  // It has no such files.
+  if (group.is_root()) {  // The root group has no memory files.
     const Table machine = read_memory_information();
-    memory.usage = memory.resident + memory.cache;  // As the first version counts.
+    memory.usage = memory.resident + memory.cache;  // As cgroup v1 counts it.
     memory.swap = value_of(machine, "SwapTotal") - value_of(machine, "SwapFree");
     return memory;
   }
@@ -207,7 +207,7 @@ void add_pressure(const Group& group, Metrics& out) {
                           ? group.files.text("", group.name, fmt::format("{}.pressure", name))
                           : std::nullopt;
     if (!text) continue;
-    // "some avg10=0.00 avg60=0.00 avg300=0.00 total=12345"
+    // The lines look like "some avg10=0.00 avg60=0.00 avg300=0.00 total=12345".
     each_line(*text, [&](const std::vector<std::string_view>& words) {
       const size_t equals = words.back().find('=');
       const double total = equals == std::string_view::npos
@@ -228,7 +228,7 @@ void add_pressure(const Group& group, Metrics& out) {
   }
 }
 
-// "anon=5 N0=3 N1=2" in the first version; "anon N0=3 N1=2", in bytes, in the second.
+// Lines are "anon=5 N0=3 N1=2" in cgroup v1, and "anon N0=3 N1=2", in bytes, in cgroup v2.
 void add_numa(const Group& group, Metrics& out) {
   const auto text = group.files.text("memory", group.name, "memory.numa_stat");
   const double unit = group.files.is_unified() ? static_cast<double>(sysconf(_SC_PAGESIZE)) : 1;
@@ -255,7 +255,7 @@ void add_huge_pages(const Group& group, Metrics& out) {
   const std::string folder = group.files.path("hugetlb", group.name, "");
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
-    // hugetlb.2MB.usage_in_bytes or hugetlb.2MB.current
+    // The files have names like hugetlb.2MB.usage_in_bytes or hugetlb.2MB.current.
     const std::string file = entry.path().filename();
     const size_t dot = file.find('.', 8);
     if (!file.starts_with("hugetlb.") || dot == file.npos) continue;
@@ -295,7 +295,7 @@ void add_limits(const Group& group, Metrics& out) {
   const auto gauge = [&](std::string_view name, std::string_view help, double value) {
     out.add(MetricKind::gauge, name, help, group.labels, value);
   };
-  double shares = 0;  // Also where the group has no such files.
+  double shares = 0;  // Reported even if the group has no CPU files.
   double period = 0;
   std::optional<double> quota;
   if (files.is_unified()) {
@@ -320,7 +320,7 @@ void add_limits(const Group& group, Metrics& out) {
   const auto limit = [&](std::string_view unified, std::string_view first) {
     const double value =
         files.number("memory", group.name, files.is_unified() ? unified : first).value_or(0);
-    // The first version says "none" with a number beyond all memory.
+    // cgroup v1 expresses "no limit" as a number larger than any memory.
     return value > 1e18 ? 0 : value;
   };
   gauge("container_spec_memory_limit_bytes", "Memory limit for the container.",

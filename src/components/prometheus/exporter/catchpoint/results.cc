@@ -17,7 +17,7 @@ constexpr Duration lifetime = 25h;  // Tests run at least once a day.
 constexpr size_t runs_max = 100'000;
 
 struct Field {
-  std::string_view json;  // Its name in the webhook.
+  std::string_view json;  // The field's name in the webhook's JSON.
   std::string_view name;  // The name of the label or, after "catchpoint_", of the metric.
   std::string_view help = {};
 };
@@ -81,7 +81,7 @@ constexpr auto measurements = std::to_array<Field>({
     {"TracepointsCount", "tracepoints_count", "Number of tracepoints met."},
 });
 
-// Catchpoint fills a template, so that numbers and truths come as texts.
+// Catchpoint fills in a template, so numbers and booleans arrive as strings.
 double value_of(JsonNode node) {
   const std::string text = node.scalar_text();
   if (text == "True" || text == "true") return 1;

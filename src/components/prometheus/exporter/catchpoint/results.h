@@ -13,7 +13,7 @@
 
 namespace alloy::prometheus::exporter_catchpoint {
 
-// The last result of each test from each node. From any thread.
+// Keeps the last result of each test from each node. Thread-safe.
 class Results {
  public:
   explicit Results(uint64_t bytes_max = UINT64_MAX) : bytes_max_(bytes_max) {}
@@ -27,7 +27,7 @@ class Results {
  private:
   struct Run {
     SteadyTime at;
-    std::vector<double> values;  // As the table of measurements goes; NaN: not told.
+    std::vector<double> values;  // In the order of the measurement table; NaN if missing.
   };
 
   const uint64_t bytes_max_;

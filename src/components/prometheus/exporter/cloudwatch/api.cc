@@ -146,7 +146,7 @@ Task<Result<Account>> Api::account(StopToken stop) {
          co_await query("sts", "Action=GetCallerIdentity&Version=2011-06-15", stop));
   CO_TRY(const XmlElement root, parse_xml(identity));
   Account account{.id = root["GetCallerIdentityResult"]["Account"].text};
-  // Not everybody may ask for it, and not every account has one.
+  // The account alias is optional: the role may lack the permission, or the account an alias.
   const auto aliases =
       co_await query("iam", "Action=ListAccountAliases&Version=2010-05-08", std::move(stop));
   if (aliases)

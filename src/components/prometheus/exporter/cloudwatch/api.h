@@ -1,4 +1,4 @@
-// The interfaces of AWS that tell metrics and whose they are, in one region and one role.
+// The AWS APIs that return metrics and their resources, for one region and one role.
 #pragma once
 
 #include <atomic>
@@ -44,7 +44,7 @@ struct Account {
 };
 
 struct Metric {
-  std::string service;  // Its namespace.
+  std::string service;  // The service's CloudWatch namespace.
   std::string name;
   Dimensions dimensions;
 };
@@ -57,15 +57,15 @@ struct Query {
 
 struct Point {
   double value = 0;
-  int64_t seconds = 0;  // Since the epoch.
+  int64_t seconds = 0;  // Unix seconds.
 };
 
-// The requests for values of one metric: AWS takes percentiles only in requests of their own.
+// Builds the requests for one metric's values. AWS needs separate requests for percentiles.
 std::vector<CborWriter> statistics_queries(const Query& api_query,
                                            const std::vector<std::string>& statistics,
                                            int64_t start, int64_t end);
 
-// All calls on one strand.
+// All calls must be made on one strand.
 class Api {
  public:
   Api(std::string region, Role role, bool uses_fips, Executor& executor, Counts& counts)
@@ -84,7 +84,7 @@ class Api {
                                                      StopToken stop);
   Task<Result<std::vector<Metric>>> list_metrics(std::string service, std::string name,
                                                  bool recently_active_only, StopToken stop);
-  // The newest value of each, if there is any; at most 500 at a time.
+  // Returns the newest value for each query, if there is one. It takes at most 500 queries.
   Task<Result<std::vector<std::optional<Point>>>> get_data(std::vector<Query> queries,
                                                            int64_t start, int64_t end,
                                                            StopToken stop);

@@ -12,7 +12,7 @@ constexpr int depth_max = 32;
 constexpr uint8_t indefinite = 31;
 constexpr uint8_t end_mark = 0xff;
 
-// A half: one bit for the sign, five for the exponent, ten for the fraction.
+// Decodes a half-precision float: one bit of sign, five of exponent and ten of fraction.
 double from_half(uint16_t bits) {
   const int exponent = (bits >> 10) & 31;
   const double fraction = bits & 1023;
@@ -39,7 +39,7 @@ class Parser {
  private:
   static std::unexpected<Error> broken() { return fail("broken CBOR", ErrorKind::invalid); }
 
-  // The number behind the first byte.
+  // Reads the numeric argument that follows an item's first byte.
   Result<uint64_t> argument(uint8_t extra) {
     if (extra < 24) return extra;
     const size_t size = size_t{1} << (extra - 24);
@@ -110,7 +110,7 @@ class Parser {
   Result<CborValue> elements(bool is_map, bool is_open, uint64_t size) {
     CborValue result{.kind = is_map ? CborValue::Kind::map : CborValue::Kind::array};
     const uint64_t count = is_map ? size * 2 : size;
-    if (size > rest_.size()) return broken();  // Each takes a byte at least.
+    if (size > rest_.size()) return broken();  // Each element takes at least one byte.
     while (is_open ? !take_end() : result.elements.size() < count) {
       TRY(CborValue element, value());
       result.elements.push_back(std::move(element));

@@ -44,9 +44,9 @@ struct CborValue {
   enum class Kind : uint8_t { null, boolean, number, text, array, map };
 
   Kind kind = Kind::null;
-  double number = 0;                // Also of a boolean and a time.
-  std::string text;                 // Also of bytes.
-  std::vector<CborValue> elements;  // In a map: name, value, name, value.
+  double number = 0;                // Also holds booleans and times.
+  std::string text;                 // Also holds byte strings.
+  std::vector<CborValue> elements;  // In a map, names and values alternate.
 
   // A member of a map; null if it isn't there.
   const CborValue& operator[](std::string_view name) const;

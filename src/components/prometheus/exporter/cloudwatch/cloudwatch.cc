@@ -27,7 +27,7 @@ class Source final : public MetricsSource {
   }
 
   const DecoupledArguments& decoupled() const { return decoupled_; }
-  // On the component's strand, where scrapes are decoupled.
+  // With decoupled scraping, this refreshes the metrics on the component's strand.
   static Task<> refresh(std::shared_ptr<Source> self, StopToken stop) {
     Metrics metrics;
     co_await self->collection_.run(stop, &metrics);
@@ -38,7 +38,7 @@ class Source final : public MetricsSource {
  private:
   const DecoupledArguments decoupled_;
   const AnyExecutor strand_;
-  Collection collection_;  // On the strand.
+  Collection collection_;  // Only used on the strand.
   Mutex mutex_;
   std::optional<Metrics> last_ GUARDED_BY(mutex_);
 };
@@ -59,7 +59,7 @@ class CloudWatch final : public ComponentWith<Arguments, ExporterExports> {
 Result<> CloudWatch::update(Arguments arguments) {
   TRY(arguments.check());
   source_ = std::make_shared<Source>(arguments, options());
-  // Nothing that anybody could read, as in Grafana Alloy.
+  // As in Grafana Alloy, the label `instance` is an opaque hash.
   const std::string instance = sha256_hex(options().global_id()).substr(0, 32);
   TRY(auto targets, server_.serve(options(), {.instance = instance, .source = source_}));
   set_exports({.targets = std::move(targets)});

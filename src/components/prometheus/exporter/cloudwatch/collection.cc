@@ -23,7 +23,7 @@ struct Window {
   int64_t end;
 };
 
-// The times to ask for, whole periods as CloudWatch has them.
+// Returns the time range to request, aligned to whole CloudWatch periods.
 Window window_of(const MetricArguments& metric, const JobArguments& job) {
   const int64_t period = std::max<int64_t>(seconds_of(metric.period.value_or(job.period)), 1);
   const int64_t length = seconds_of(metric.length.value_or(job.length.value_or(0s)));
@@ -66,7 +66,8 @@ Task<Result<>> Collection::get_values(const MetricArguments* metric, Place place
            co_await place.api->get_data(std::move(queries), window.start, window.end, stop));
     for (size_t i = 0; i < batch.size(); ++i) {
       const auto& point = points[i];
-      // A 0 would get the time of the scrape. Later values with times of their own would be older.
+      // A filled-in 0 would get the scrape's time, so later values with own timestamps would be
+      // older.
       if (!point && (!fills || adds_time)) continue;
       out->add(batch[i].metric, batch[i].series, point ? point->value : 0,
                point && adds_time ? point->seconds * 1000 : 0);
@@ -140,7 +141,7 @@ Task<Result<>> Collection::read_static(const void* job, Place place, SeriesWrite
                                               window.end, stop));
     for (const std::string& statistic : metric.statistics) {
       const auto point = points.find(statistic);
-      if (point == points.end()) continue;  // As in Grafana Alloy, also with nil_to_zero.
+      if (point == points.end()) continue;  // As in Grafana Alloy, even with nil_to_zero.
       out->add(metric_name(fixed.name_space, metric.name, statistic), series, point->second.value,
                metric.add_cloudwatch_timestamp.value_or(false) ? point->second.seconds * 1000 : 0);
     }

@@ -10,7 +10,7 @@
 
 namespace alloy::prometheus::exporter_cloudwatch {
 
-// All calls on one strand.
+// All calls must be made on one strand.
 class Collection {
  public:
   Collection(Arguments arguments, Executor& executor, Logger logger)
@@ -19,12 +19,12 @@ class Collection {
   Task<> run(StopToken stop, Metrics* out);
 
  private:
-  // A job as it is asked in one region with one role.
+  // A job together with one region and one role in which it runs.
   struct Place {
     Api* api = nullptr;
     Account account;
     const JobArguments* job = nullptr;
-    std::optional<bool> adds_time;  // As the job says it.
+    std::optional<bool> adds_time;  // The job's own setting, if any.
     std::string name;  // The name for its series; for discovered ones, that of the resource.
   };
   // One value to get, and the series that it becomes.

@@ -169,7 +169,7 @@ struct Arguments {
         optional<&T::debug>("debug", "Whether AWS's library logs its requests.")
             .ignored("No library of AWS is used."));
   }
-  // In the words of Grafana Alloy.
+  // Checks the arguments. Errors are worded as in Grafana Alloy.
   Result<> check() const;
 };
 

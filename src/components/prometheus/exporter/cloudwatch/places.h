@@ -1,4 +1,4 @@
-// Where the services of AWS are that tell metrics and whose they are.
+// Finds the endpoints of the AWS services that return metrics and their resources.
 #pragma once
 
 #include <string>
@@ -9,8 +9,8 @@
 namespace alloy::prometheus::exporter_cloudwatch {
 
 struct ServicePlace {
-  std::string url;     // Without a slash at its end.
-  std::string region;  // The one that signatures name.
+  std::string url;     // The URL has no trailing slash.
+  std::string region;  // The region for signing requests.
 };
 
 ServicePlace find_place(std::string_view service, std::string_view region, bool uses_fips,

@@ -77,7 +77,7 @@ void SeriesWriter::add_resource(std::string_view service, const Resource& resour
   std::map<std::string, std::string> labels = {{"name", resource.arn}};
   for (const auto& [name, text] : resource.tags) labels.emplace("tag_" + spelled(name), text);
   std::string name = metric_name(service, "info", "");
-  name.pop_back();  // It is no statistic.
+  name.pop_back();  // The info metric has no statistic suffix.
   write(name, labels, 0, 0);
 }
 

@@ -15,7 +15,7 @@ namespace alloy::prometheus::exporter_cloudwatch {
 std::string snake_case(std::string_view text);
 // Replaces characters that a label's name can't contain with underscores.
 std::string label_name(std::string_view text);
-// "aws_sqs_number_of_messages_sent_sum"
+// Returns a name such as "aws_sqs_number_of_messages_sent_sum".
 std::string metric_name(std::string_view service, std::string_view metric,
                         std::string_view statistic);
 
@@ -32,7 +32,7 @@ class SeriesWriter {
  public:
   SeriesWriter(bool is_snake_case, Metrics& out) : is_snake_case_(is_snake_case), out_(out) {}
 
-  // `time` in milliseconds; zero: that of the scrape.
+  // `time` is in milliseconds. Zero means the time of the scrape.
   void add(const std::string& metric, const Series& series, double value, int64_t time);
   // Adds the information about a resource besides its metrics.
   void add_resource(std::string_view service, const Resource& resource);

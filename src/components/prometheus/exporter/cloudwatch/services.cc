@@ -204,7 +204,7 @@ const Service* find_service(std::string_view name) {
 }
 
 std::vector<Dimensions> read_arn(const Service& service, std::string_view arn) {
-  // arn:partition:service:region:account:resource
+  // An ARN has the form arn:partition:service:region:account:resource.
   std::string_view resource = arn;
   for (int i = 0; i < 5; ++i) {
     const size_t colon = resource.find(':');

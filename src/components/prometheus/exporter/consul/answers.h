@@ -7,14 +7,14 @@
 
 namespace alloy::prometheus::exporter_consul {
 
-void add_peers(JsonNode answer, Metrics& out);        // /v1/status/peers
-void add_leader(JsonNode answer, Metrics& out);       // /v1/status/leader
-void add_nodes(JsonNode answer, Metrics& out);        // /v1/catalog/nodes
-void add_lan_members(JsonNode answer, Metrics& out);  // /v1/agent/members
-void add_wan_members(JsonNode answer, Metrics& out);  // /v1/agent/members?wan=1
-void add_checks(JsonNode answer, Metrics& out);       // /v1/health/state/any
-void add_service(JsonNode answer, Metrics& out);      // /v1/health/service/X
-// /v1/kv/X?recurse: the values that are numbers, of the keys in which the filter finds something.
+void add_peers(JsonNode answer, Metrics& out);        // Reads /v1/status/peers.
+void add_leader(JsonNode answer, Metrics& out);       // Reads /v1/status/leader.
+void add_nodes(JsonNode answer, Metrics& out);        // Reads /v1/catalog/nodes.
+void add_lan_members(JsonNode answer, Metrics& out);  // Reads /v1/agent/members.
+void add_wan_members(JsonNode answer, Metrics& out);  // Reads /v1/agent/members?wan=1.
+void add_checks(JsonNode answer, Metrics& out);       // Reads /v1/health/state/any.
+void add_service(JsonNode answer, Metrics& out);      // Reads /v1/health/service/X.
+// Reads /v1/kv/X?recurse, and adds the numeric values of the keys that match the filter.
 void add_values(JsonNode answer, const SearchExpression& filter, Metrics& out);
 
 }  // namespace alloy::prometheus::exporter_consul

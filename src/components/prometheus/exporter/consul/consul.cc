@@ -84,7 +84,7 @@ class Consul final : public MetricsSource {
         filter_(std::move(filter)),
         client_(std::move(client)),
         problems_(std::move(logger)) {
-    // As with all programs that use Consul's own client.
+    // These environment variables apply as in all programs that use Consul's own client.
     for (const auto& [parameter, variable] :
          {std::pair("ns", "CONSUL_NAMESPACE"), std::pair("partition", "CONSUL_PARTITION")})
       if (std::string value = environment(variable); !value.empty())
@@ -132,7 +132,7 @@ Task<Result<JsonDocument>> Consul::ask(Scrape scrape, std::string path, Consiste
     }
   }
   request.timeout = std::min(arguments_.timeout, scrape.time_left());
-  request.decoding = net::Decoding::none;  // The agent is near: compressing would only cost.
+  request.decoding = net::Decoding::none;  // The agent is near, so compression wouldn't pay.
   for (const auto& [name, value] : cloud_context_)
     request.url += fmt::format("{}{}={}", request.url.contains('?') ? '&' : '?', name,
                                net::escape_query(value));

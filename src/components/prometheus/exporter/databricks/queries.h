@@ -10,7 +10,7 @@ namespace alloy::prometheus::exporter_databricks {
 
 // The collector is the subject: billing, jobs, pipelines or queries.
 std::span<const sql::Query> queries();
-// About every task of every job, which can be very many.
+// Returns the queries about every task of every job, which can yield very many rows.
 std::span<const sql::Query> queries_about_tasks();
 
 // The statement of a query about the last `window` seconds. Jobs should take at most `limit`.

@@ -55,7 +55,7 @@ Task<Result<sql::Rows>> Warehouse::query(std::string statement, SteadyTime deadl
   const std::string place =
       fmt::format("/api/2.0/sql/statements/{}", begun.root()["statement_id"].text());
   const auto done = co_await wait(std::move(begun), place, deadline, stop);
-  // Else it would go on, and cost, beside those of the next scrapes.
+  // The statement is cancelled, or it would keep running and cost money during later scrapes.
   if (!done && done.error().kind() != ErrorKind::invalid)
     (void)co_await ask(place + "/cancel", "{}", real_clock().steady() + cancel_timeout, {});
   if (!done) co_return std::unexpected(done.error());

@@ -1,4 +1,4 @@
-// prometheus.exporter.dnsmasq exposes what dnsmasq counts, and the addresses it borrowed.
+// prometheus.exporter.dnsmasq exposes dnsmasq's counters and its DHCP leases.
 #include <array>
 #include <bitset>
 
@@ -45,9 +45,9 @@ constexpr std::array<Counter, 6> counters = {
      {"hits", "DNS queries answered locally (cache hits)"},
      {"auth", "DNS queries for authoritative zones"}}};
 
-// Each counter, and the servers.
+// There is one DNS query per counter, and one for the upstream servers.
 constexpr size_t questions = counters.size() + 1;
-// The server may also answer to earlier scrapes, but it doesn't go on for ever.
+// Limits the messages read, which may include late answers to earlier scrapes.
 constexpr size_t messages_max = 10 * questions;
 
 class Dnsmasq final : public MetricsSource {
@@ -60,7 +60,7 @@ class Dnsmasq final : public MetricsSource {
   Task<Result<>> collect(Scrape scrape, Metrics* out) override;
 
  private:
-  // In the order of the questions. All fail if there is no answer.
+  // The answers in the order of the queries. Without any answer, all of them fail.
   using Answers = std::array<Result<std::vector<std::string>>, questions>;
   Task<Result<Answers>> ask(Scrape scrape);
   Task<Result<>> read_counters(Scrape scrape, Metrics* out);
@@ -71,7 +71,7 @@ class Dnsmasq final : public MetricsSource {
   std::atomic<uint16_t> last_id_ = 0;
 };
 
-// Sends all questions at once, so that the answers take a single wait.
+// Sends all DNS queries at once, so that the answers take a single wait.
 Task<Result<Dnsmasq::Answers>> Dnsmasq::ask(Scrape scrape) {
   CO_TRY(const auto client, co_await net::UdpClient::connect(arguments_.address, 53, blocking_));
   const auto first_id = static_cast<uint16_t>(last_id_.fetch_add(questions) + 1);

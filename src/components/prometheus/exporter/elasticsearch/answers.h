@@ -10,21 +10,22 @@ namespace alloy::prometheus::exporter_elasticsearch {
 
 // A number in an answer. Milliseconds become seconds unless the name says them.
 struct Field {
-  std::string_view path;  // "indices.docs.count"
+  std::string_view path;  // A JSON path such as "indices.docs.count".
   std::string_view name;  // The name after "elasticsearch_", or after a common prefix.
   MetricKind kind;
   std::string_view help;
 };
 
-void add_health(JsonNode answer, Metrics& out);                             // /_cluster/health
-void add_nodes(JsonNode answer, Metrics& out);                              // /_nodes/stats
-void add_indices(JsonNode answer, std::string_view cluster, Metrics& out);  // /_all/_stats
-void add_aliases(JsonNode answer, std::string_view cluster, Metrics& out);  // /_alias
-void add_index_settings(JsonNode answer, Metrics& out);                     // /_all/_settings
-void add_cluster_settings(JsonNode answer, Metrics& out);                   // /_cluster/settings
-void add_data_streams(JsonNode answer, Metrics& out);                    // /_data_stream/*/_stats
-void add_lifecycle(JsonNode statistics, JsonNode status, Metrics& out);  // /_slm/stats, /status
+void add_health(JsonNode answer, Metrics& out);  // Reads /_cluster/health.
+void add_nodes(JsonNode answer, Metrics& out);   // Reads /_nodes/stats.
+void add_indices(JsonNode answer, std::string_view cluster, Metrics& out);  // Reads /_all/_stats.
+void add_aliases(JsonNode answer, std::string_view cluster, Metrics& out);  // Reads /_alias.
+void add_index_settings(JsonNode answer, Metrics& out);    // Reads /_all/_settings.
+void add_cluster_settings(JsonNode answer, Metrics& out);  // Reads /_cluster/settings.
+void add_data_streams(JsonNode answer, Metrics& out);      // Reads /_data_stream/*/_stats.
+// Reads /_slm/stats and /_slm/status.
+void add_lifecycle(JsonNode statistics, JsonNode status, Metrics& out);
 void add_snapshots(JsonNode answer, std::string_view repository,
-                   Metrics& out);  // /_snapshot/X/_all
+                   Metrics& out);  // Reads /_snapshot/X/_all.
 
 }  // namespace alloy::prometheus::exporter_elasticsearch

@@ -89,7 +89,7 @@ struct Arguments {
   }
 };
 
-// A separate request. It has a family that reports its success, and two counters.
+// A group of metrics with its own request, a metric that reports its success, and two counters.
 struct Section {
   std::string_view name;
   std::string_view up_help;
@@ -156,14 +156,14 @@ class Elasticsearch final : public MetricsSource {
   }
   // One request of a section.
   Task<Result<JsonDocument>> ask(Scrape scrape, SectionNumber section, std::string path);
-  // Says how a section went.
+  // Adds the metrics that report a section's success or failure.
   void finish(SectionNumber section, const Result<>& result, Metrics& out);
 
   Task<Result<>> read(SectionNumber section, Scrape scrape, Metrics* out);
   Task<Result<>> read_indices(Scrape scrape, Metrics* out);
   Task<Result<>> read_lifecycle(Scrape scrape, Metrics* out);
   Task<Result<>> read_snapshots(Scrape scrape, Metrics* out);
-  // Asks who the cluster is if that was long ago; gives whether anybody is there to answer.
+  // Refreshes the cluster's identity if it is old. Returns whether the server is reachable.
   Task<bool> refresh_information(Scrape scrape);
   void add_information(Metrics& out);
 
@@ -178,7 +178,7 @@ class Elasticsearch final : public MetricsSource {
   };
 
   const Arguments arguments_;
-  const std::string url_;  // As it was given, but for the login.
+  const std::string url_;  // The configured URL without credentials.
   const std::string base_;
   const std::unique_ptr<net::HttpClient> client_;
   Problems problems_;
@@ -346,7 +346,7 @@ Task<Result<>> Elasticsearch::collect(Scrape scrape, Metrics* out) {
     answers = answers && is_there(done);
     finish(section, done, *out);
     if (done) continue;
-    // These two are told whatever happens.
+    // The settings metrics are exposed even if their request has failed.
     if (section == index_settings) add_index_settings(JsonNode(), *out);
     if (section == cluster_settings) add_cluster_settings(JsonNode(), *out);
   }

@@ -100,7 +100,7 @@ class Gcp final : public MetricsSource {
   const std::shared_ptr<net::HttpClient> client_;
   const std::shared_ptr<cloud_tokens::TokenSource> tokens_;
   Problems problems_;
-  std::map<std::string, Counts> projects_;  // Complete from the start.
+  std::map<std::string, Counts> projects_;  // Has all projects from the start.
   DeltaSums sums_;
 };
 
@@ -233,7 +233,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
       net::HttpClient::create(options.executor.any(), {.proxy = {.from_environment = true}}));
   TRY(auto cloud_context, clouds::make_context(options.executor, options.clock));
   auto tokens = cloud_tokens::google_tokens(std::move(cloud_context), "", std::string(scope));
-  return Exporter{// Nothing that anybody could read, as in the real program.
+  return Exporter{// As in Grafana Alloy, `instance` is an opaque hash.
                   .instance = sha256_hex(options.global_id()).substr(0, 32),
                   .source = std::make_shared<Gcp>(std::move(arguments), std::move(client),
                                                   std::move(tokens), options.logger),

@@ -20,7 +20,7 @@ int64_t milliseconds_of(std::string_view time) {
   return read ? read->seconds * 1000 + read->nanoseconds / 1'000'000 : 0;
 }
 
-// "60s"
+// Parses a duration such as "60s".
 Duration duration_of(std::string_view text) {
   return parse_duration(text).value_or(Duration::zero());
 }
@@ -70,7 +70,7 @@ Metrics::HistogramValues histogram_of(JsonNode distribution) {
 
 enum class Letter : unsigned char { none, small, capital, digit };
 
-// None behind the end, too.
+// Classifies the character at `place`. A position beyond the end counts as no letter.
 Letter letter_at(std::string_view text, size_t place) {
   const auto byte = static_cast<unsigned char>(place < text.size() ? text[place] : '.');
   if (std::islower(byte) != 0) return Letter::small;
@@ -94,7 +94,7 @@ std::string metric_name(std::string_view resource, std::string_view metric) {
     for (size_t i = 0; i < text.size(); ++i) {
       const Letter letter = letter_at(text, i);
       const bool goes_on = letter == last || (last == Letter::capital && letter == Letter::small);
-      // The last capital of several belongs to the small letters behind it.
+      // In a run of capitals, the last one begins the next word if lower-case letters follow.
       const bool ends_capitals = last == Letter::capital && letter == Letter::capital &&
                                  letter_at(text, i + 1) == Letter::small;
       last = letter;

@@ -14,7 +14,7 @@ namespace alloy::prometheus::exporter_gcp {
 
 // The description of a metric, which Google returns before its values.
 struct Descriptor {
-  std::string type;  // "compute.googleapis.com/instance/cpu/utilization"
+  std::string type;  // Like "compute.googleapis.com/instance/cpu/utilization".
   std::string description;
   std::string unit;
   Duration ingest_delay{};
@@ -22,7 +22,7 @@ struct Descriptor {
   static Descriptor read(JsonNode node);
 };
 
-// "stackdriver_gce_instance_compute_googleapis_com_instance_cpu_utilization"
+// Returns a name like "stackdriver_gce_instance_compute_googleapis_com_instance_cpu_utilization".
 std::string metric_name(std::string_view resource, std::string_view metric);
 
 // Google counts some values from the start of each interval. Prometheus counters never restart, so

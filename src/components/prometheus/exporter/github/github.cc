@@ -20,8 +20,8 @@
 namespace alloy::prometheus::exporter_github {
 namespace {
 
-constexpr size_t requests_max = 8;          // Side by side: GitHub wants no more of one client.
-constexpr Duration token_lifetime = 50min;  // They are valid for an hour.
+constexpr size_t requests_max = 8;          // GitHub wants no more concurrent requests per client.
+constexpr Duration token_lifetime = 50min;  // GitHub's tokens are valid for an hour.
 
 struct Arguments {
   std::string api_url = "https://api.github.com";
@@ -175,7 +175,7 @@ Task<Result<>> GitHub::read_repository(std::string name, Scrape scrape, std::str
   co_return repository.document.check();
 }
 
-// `<https://api.github.com/...&page=2>; rel="next", …`: the URL of the next page; none: the last.
+// Returns the URL of the next page from a Link header, or an empty text on the last page.
 std::string next_page(std::string_view link) {
   for (const std::string_view part : split(link, ',')) {
     const size_t open = part.find('<');
@@ -203,7 +203,7 @@ Task<Result<>> GitHub::read_pages(std::string path, Scrape scrape, std::string a
     read(page.document.root());
     CO_TRY(page.document.check());
     url = next_page(page.headers.get("Link"));
-    // The token goes nowhere else.
+    // Links to other servers aren't followed, so that the token stays with the API.
     if (!url.starts_with(arguments_.api_url)) url.clear();
     CO_TRY(pages.add(url));
   }

@@ -287,7 +287,7 @@ void Kafka::add_groups(const ClusterState& state, Metrics& out) {
       double current = 0;
       double missing = 0;
     };
-    // The totals of each topic for which it has committed offsets.
+    // The totals of each topic for which the consumer group has committed offsets.
     std::map<std::string_view, Sums> sums;
     for (const auto& [key, offset] : group.committed)
       if (plan_.arguments.offset_show_all || group.assigned.contains(key))
@@ -380,7 +380,7 @@ Result<Settings> make_settings(const Arguments& arguments) {
   return settings;
 }
 
-// "2.0.0", and the four numbers of the versions before 1.
+// Accepts versions such as "2.0.0", and those before 1.0, which have four numbers.
 bool is_version(std::string_view text) {
   const auto parts = split(text, '.');
   return parts.size() >= 3 && parts.size() <= 4 && std::ranges::all_of(parts, [](auto part) {

@@ -10,7 +10,7 @@ void OffsetHistory::add(const PartitionKey& partition, int64_t newest, WallTime 
   // A topic that was created again starts at 0.
   if (!points.empty() && newest < points.back().offset) points.clear();
   if (!points.empty() && newest == points.back().offset) {
-    points.back().time = now;  // Nothing was written since.
+    points.back().time = now;  // The partition has no new messages.
     return;
   }
   points.push_back({newest, now});
@@ -27,7 +27,7 @@ std::optional<Lag> OffsetHistory::lag(const PartitionKey& partition, int64_t com
   if (next->offset == committed)
     return Lag{.behind = now - next->time, .kind = LagKind::interpolated};
   const bool is_between = next != points.begin();
-  // Before the first point the pace of all points is taken for that of earlier times.
+  // For an offset before the first point, the average rate over all points is extrapolated.
   const Point& low = is_between ? *std::prev(next) : points.front();
   const Point& high = is_between ? *next : points.back();
   const double pace = std::chrono::duration<double>(high.time - low.time).count() /

@@ -26,9 +26,9 @@ class OffsetHistory {
   explicit OffsetHistory(size_t offsets_max) : offsets_max_(offsets_max) {}
 
   void add(const PartitionKey& partition, int64_t newest, WallTime now);
-  // None until two different offsets were seen.
+  // Returns nothing until two different offsets of the partition were seen.
   std::optional<Lag> lag(const PartitionKey& partition, int64_t committed, WallTime now) const;
-  // Forgets partitions that were not added since.
+  // Forgets the partitions that haven't been updated since `time`.
   void forget_before(WallTime time);
 
  private:
@@ -37,7 +37,7 @@ class OffsetHistory {
     WallTime time;
   };
   struct Partition {
-    std::deque<Point> points;  // In rising order.
+    std::deque<Point> points;  // Sorted by rising offset.
     WallTime seen;
   };
 

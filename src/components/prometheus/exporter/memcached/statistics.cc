@@ -36,14 +36,14 @@ Result<Values> read_lines(std::string_view answer) {
   return values;
 }
 
-// "items:3:number" and "3:chunk_size" by slab class.
+// Groups keys such as "items:3:number" and "3:chunk_size" by their slab class.
 std::map<std::string, Values> by_slab(const Values& values) {
   std::map<std::string, Values> slabs;
   for (const auto& [key, value] : values) {
     std::string_view rest = key;
     if (rest.starts_with("items:")) rest.remove_prefix(6);
     const size_t colon = rest.find(':');
-    if (colon == rest.npos) continue;  // A total.
+    if (colon == rest.npos) continue;  // A total has no slab class.
     slabs[std::string(rest.substr(0, colon))].insert_or_assign(std::string(rest.substr(colon + 1)),
                                                                value);
   }
@@ -81,7 +81,7 @@ class Reader {
   }
 
  private:
-  // None if the server doesn't say.
+  // Returns nothing if the server doesn't report the value.
   std::optional<double> value(const Values& values, std::string_view key, Reading reading);
 
   Metrics& out_;
@@ -171,7 +171,7 @@ Result<> read_statistics(const Statistics& statistics, Metrics& out) {
   const auto crawler = settings.find("lru_crawler");
   const bool has_crawler = crawler != settings.end() && crawler->second == "yes";
   const std::span<const Stat> all(settings_stats);
-  // The first is the limit of connections, the others are the crawler's.
+  // The first setting is the connection limit. The others only exist with the LRU crawler.
   reader.read(settings, has_crawler ? all : all.first(1), {});
   return reader.result();
 }

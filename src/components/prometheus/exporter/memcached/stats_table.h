@@ -21,7 +21,7 @@ struct Stat {
   std::string_view help;
   MetricKind type;
   Reading reading;
-  std::string_view label;  // Beside the slab; empty: none.
+  std::string_view label;  // A label besides the slab, or empty.
   std::string_view value;
 };
 

@@ -26,10 +26,10 @@ const DynamicLibrary& mongoc_file() {
   return file;
 }
 
-// Only once both files are loaded.
+// May only be created once both library files are loaded.
 struct Library {
   Library() {
-    if (!file.load()) return;  // A function is missing.
+    if (!file.load()) return;  // The library lacks a function.
     initialize();
     log_handler(nullptr, nullptr);  // The library's log messages are also returned as errors.
   }
@@ -234,7 +234,7 @@ Result<std::vector<Document>> Client::list(const std::string& database,
     const Document& batch = cursor["firstBatch"] ? cursor["firstBatch"] : cursor["nextBatch"];
     for (const auto& [index, document] : batch.members) all.push_back(document);
     const int64_t id = cursor["id"].integer;
-    const std::string_view place = cursor["ns"].text;  // "database.collection"
+    const std::string_view place = cursor["ns"].text;  // The format is "database.collection".
     const size_t dot = place.find('.');
     if (id == 0 || dot == place.npos) return all;
     if (all.size() > documents_max) return fail("the list has more than 1,000,000 documents");

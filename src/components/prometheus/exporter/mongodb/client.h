@@ -20,8 +20,8 @@ class Client {
   virtual ~Client() = default;
   // `command` is a document in JSON. Fails for what the server refuses, with the kind invalid.
   virtual Result<Document> run(const std::string& database, const std::string& command) = 0;
-  // For the next scrape, if the client lives longer than one. Returns whether it will wait so long:
-  // the library keeps the timeouts of the first scrape.
+  // Sets the limits for a further scrape with this client. Returns false if the client won't wait
+  // that long, since the library keeps the timeouts of the first scrape.
   virtual bool set_limits(SteadyTime deadline, StopToken stop) = 0;
 
   // All documents of a command that answers with a cursor.
@@ -30,14 +30,14 @@ class Client {
 
 struct ClientOptions {
   std::string uri;
-  bool is_direct = false;  // Stay with the server that is named, whatever others it knows of.
+  bool is_direct = false;  // Use only the named server, not others that it knows of.
   SteadyTime deadline;
   StopToken stop;
 };
 // Connects at the first command: one attempt.
 Result<std::unique_ptr<Client>> connect(ClientOptions options);
 
-// "a:27017,b:27017" of "mongodb://user:password@a:27017,b:27017/admin?…"
+// Returns the hosts, such as "a:27017,b:27017" for "mongodb://user:pass@a:27017,b:27017/admin".
 std::string hosts_of(std::string_view uri);
 
 }  // namespace alloy::prometheus::exporter_mongodb

@@ -95,7 +95,7 @@ void add_latencies(const Document& status, Naming& naming) {
       const double value = latency[key].number;
       naming.add_own(untyped, name, name, {{"op_type", operation}}, value);
       if (!naming.with_older_names()) continue;
-      // "commands" was "command" then.
+      // The older metrics use the singular, such as "command" for "commands".
       std::string_view type = operation;
       if (type == "commands" || type == "reads" || type == "writes") type.remove_suffix(1);
       naming.add_own(untyped, fmt::format("{}op_latencies_{}_total", prefix, key), name,
@@ -107,7 +107,7 @@ void add_latencies(const Document& status, Naming& naming) {
 void add_transactions(const Document& status, Naming& naming) {
   constexpr std::array<std::pair<std::string_view, std::string_view>, 3> tickets = {
       {{"available", "available"}, {"out", "out"}, {"totalTickets", "total"}}};
-  const Document& queue = status.at("queues.execution");  // Since MongoDB 8.0.
+  const Document& queue = status.at("queues.execution");  // This path exists since MongoDB 8.0.
   const Document& transactions = queue ? queue : status.at("wiredTiger.concurrentTransactions");
   for (const std::string_view kind : {"read", "write"}) {
     for (const auto& [key, older] : tickets) {

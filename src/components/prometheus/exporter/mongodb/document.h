@@ -11,15 +11,15 @@ namespace alloy::prometheus::exporter_mongodb {
 struct Member;
 
 struct Document {
-  // Times and truths are numbers, too: milliseconds since the epoch, seconds for the server's own
-  // timestamps, 1 and 0.
+  // Times and booleans are numbers too: milliseconds since the epoch, seconds for the server's own
+  // timestamps, and 1 or 0.
   enum class Kind : unsigned char { other, number, text, object, array };
 
   Kind kind = Kind::other;
   double number = 0;
   int64_t integer = 0;          // The exact value of a whole number.
   std::string text;             // For an object id, its hexadecimal digits.
-  std::vector<Member> members;  // Also used for arrays.
+  std::vector<Member> members;  // Arrays keep their elements here too.
 
   // A member, or nothing.
   const Document& operator[](std::string_view name) const;

@@ -15,7 +15,8 @@ using Pair = std::pair<std::string_view, std::string_view>;
 constexpr auto short_starts = std::to_array<Pair>({
     {"serverStatus.wiredTiger.transaction", "ss_wt_txn"},
     {"serverStatus.wiredTiger", "ss_wt"},
-    {"serverStatus.queues.execution", "ss_wt_concurrentTransactions"},  // Its place until 7.0.
+    // Its name until MongoDB 7.0.
+    {"serverStatus.queues.execution", "ss_wt_concurrentTransactions"},
     {"serverStatus", "ss"},
     {"replSetGetStatus", "rs"},
     {"systemMetrics", "sys"},
@@ -24,7 +25,7 @@ constexpr auto short_starts = std::to_array<Pair>({
     {"local.oplog.rs.stats", "oplog_stats"},
 });
 
-// Numbers right below these are one family; their own name is a label.
+// The numbers directly below each of these paths form one metric, with their names as a label.
 constexpr auto label_paths = std::to_array<Pair>({
     {"collstats.storageStats.indexSizes", "index_name"},
     {"globalLock.activeQueue", "count_type"},
@@ -48,7 +49,7 @@ constexpr auto label_paths = std::to_array<Pair>({
 struct OlderName {
   std::string_view path;
   std::string_view name;
-  std::string_view label;  // In place of the one above.
+  std::string_view label;  // Replaces the label from `label_paths`.
 };
 
 constexpr auto older_names = std::to_array<OlderName>({
@@ -119,7 +120,7 @@ std::string_view label_of(std::string_view path) {
   return found == label_paths.end() ? std::string_view() : found->second;
 }
 
-// "readers" was "reader" then.
+// The older metrics use the singular, such as "reader" for "readers".
 std::string_view older_value(std::string_view value) {
   return value == "readers" || value == "writers" ? value.substr(0, value.size() - 1) : value;
 }

@@ -24,7 +24,7 @@ class Naming {
 
   // Adds every number in a document; `path` says where that stands, and may be empty.
   void add(const Document& document, const std::string& path, const OwnedLabels& more = {});
-  // A metric that no single place has; without the labels of the server.
+  // Adds a metric that is computed from several fields. It doesn't get the server's labels.
   void add_own(MetricKind kind, std::string_view name, std::string_view help, Metrics::Pairs labels,
                double value) {
     out_.add(kind, name, help, {labels.begin(), labels.size()}, value);

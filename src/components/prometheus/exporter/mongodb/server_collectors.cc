@@ -132,7 +132,7 @@ Result<> collect_version(Query query) {
 }
 
 Result<> collect_feature_version(Query query) {
-  if (query.server.role == Role::mongos) return {};  // Only its shards have one.
+  if (query.server.role == Role::mongos) return {};  // Only the shards have a feature version.
   TRY(const Document answer,
       query.client.run("admin", "{\"getParameter\": 1, \"featureCompatibilityVersion\": 1}"));
   const std::string& version = answer.at("featureCompatibilityVersion.version").text;

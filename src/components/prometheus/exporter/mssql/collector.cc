@@ -10,7 +10,7 @@
 namespace alloy::prometheus::exporter_mssql {
 namespace {
 
-// A metric, and where its query stands.
+// A metric, with its query or a reference to one.
 struct MetricEntry {
   QueryMetric metric;
   std::string query;
@@ -43,7 +43,7 @@ MetricEntry read_metric(const YamlNode& node, YamlErrors& errors) {
   fields.read("values", metric.values);
   fields.read("query", entry.query);
   fields.read("query_ref", entry.query_ref);
-  fields.read("no_prepared_statement", is_plain);  // None is prepared.
+  fields.read("no_prepared_statement", is_plain);  // Ignored, since no statement is ever prepared.
   if (fields.read("static_value", static_value)) metric.static_value = static_value;
   fields.read("timestamp_value", metric.timestamp_value);
   fields.refuse_others();
@@ -77,7 +77,7 @@ MetricQuery read_query(const YamlNode& node, YamlErrors& errors) {
   return query;
 }
 
-// Puts a metric to the query that it refers to, or that it brings.
+// Attaches a metric to the query that it refers to, or to its own inline query.
 void place(MetricEntry entry, size_t line, YamlErrors& errors, std::vector<MetricQuery>& queries) {
   if (!entry.query.empty()) {
     queries.push_back({.name = entry.metric.name, .text = std::move(entry.query), .metrics = {}});

@@ -1,4 +1,4 @@
-// The questions asked of a SQL Server when the user gives none.
+// The default queries for a SQL Server, used when the user configures none.
 #include "components/prometheus/exporter/mssql/collector.h"
 
 namespace alloy::prometheus::exporter_mssql {

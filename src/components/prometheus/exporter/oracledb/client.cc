@@ -26,7 +26,7 @@ constexpr uint32_t mode_threaded = 1;
 constexpr uint16_t utf8 = 873;
 constexpr uint32_t native_syntax = 1;
 constexpr uint16_t fetch_next = 2;
-constexpr uint16_t type_text = 5;  // Ends with a zero.
+constexpr uint16_t type_text = 5;  // A null-terminated string.
 
 enum HandleType : uint32_t { error = 2, service = 3, statement = 4, parameter = 53 };
 enum Attribute : uint32_t {
@@ -98,7 +98,7 @@ const DynamicLibrary& library_file() {
   return file;
 }
 
-// Only once library_file() has been loaded.
+// May only be called once library_file() has been loaded.
 const Library& library() {
   static const Library bound(library_file());
   return bound;
@@ -112,9 +112,9 @@ struct Column {
 
   std::string name;
   std::vector<char> value;
-  int16_t indicator = 0;  // -1: null.
+  int16_t indicator = 0;  // -1 means that the value is NULL.
   uint16_t length = 0;
-  uint16_t code = 0;  // Too long values are cut, and say so here.
+  uint16_t code = 0;  // The return code, which reports truncated values.
 };
 
 class OracleConnection final : public Client {
@@ -252,7 +252,7 @@ Result<sql::Rows> OracleConnection::query(const std::string& text) {
   const Library& oracle = library();
   auto milliseconds = static_cast<uint32_t>(
       std::chrono::ceil<std::chrono::milliseconds>(std::min(timeout_, time_left())).count());
-  // Older libraries don't know it; they wait for as long as the server takes.
+  // Older libraries don't know the call timeout, and wait for as long as the server takes.
   oracle.set_attribute(service_, oci::service, &milliseconds, 0, oci::call_timeout, error_);
   void* statement = nullptr;
   if (!worked(oracle.prepare(service_, &statement, error_, text.data(),

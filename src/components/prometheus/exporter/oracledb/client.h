@@ -27,8 +27,8 @@ Result<> check_library();
 // Connects and logs in: one attempt, within the limits.
 Result<std::unique_ptr<Client>> connect(const Database& database, sql::Limits limits);
 
-// The descriptor for "host:1521/service", with a limit of time; what looks otherwise stays as it
-// is.
+// Turns "host:1521/service" into a connect descriptor with a timeout. Other addresses are returned
+// unchanged.
 std::string describe(const std::string& address, Duration timeout);
 
 }  // namespace alloy::prometheus::exporter_oracledb

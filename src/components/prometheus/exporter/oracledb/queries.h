@@ -15,15 +15,15 @@ namespace alloy::prometheus::exporter_oracledb {
 struct Query {
   std::string context;  // The middle of the metrics' names: oracledb_<context>_<column>.
   std::vector<std::string> labels;
-  std::map<std::string, std::string> help;  // The key is the column.
-  std::map<std::string, MetricKind> kinds;  // The key is the column; gauges by default.
-  // The key is the column; the value maps the columns of the bounds.
+  std::map<std::string, std::string> help;  // Help texts by column.
+  std::map<std::string, MetricKind> kinds;  // Metric types by column; gauge by default.
+  // For each histogram column, maps the columns of its buckets to their upper bounds.
   std::map<std::string, std::map<std::string, double>> buckets;
-  std::string appended;  // The column whose value ends the metrics' names in place of theirs.
+  std::string appended;  // A column whose value ends the metric names instead of the column name.
   std::string request;
   bool ignores_nothing = false;        // Decides whether an empty result is an error.
-  std::vector<std::string> databases;  // The only ones it is for; empty: all.
-  Duration timeout{};                  // Zero: that of the component.
+  std::vector<std::string> databases;  // The databases to query; all if empty.
+  Duration timeout{};                  // Zero means the component's timeout.
 };
 
 Result<std::vector<Query>> read_queries(std::string_view toml);

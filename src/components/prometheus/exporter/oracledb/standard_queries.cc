@@ -7,7 +7,7 @@
 namespace alloy::prometheus::exporter_oracledb {
 namespace {
 
-// About the server as a whole.
+// The queries about the server as a whole.
 constexpr std::string_view of_server =
     R"(
 [[metric]]
@@ -95,7 +95,7 @@ SELECT * FROM (
 WHERE ROWNUM <= 15'''
 )";
 
-// About what is stored.
+// The queries about storage.
 constexpr std::string_view of_storage =
     R"(
 [[metric]]

@@ -57,7 +57,8 @@ Result<> Groups::update() {
                                        ? ProcFileSystem::Memory::also_proportional
                                        : ProcFileSystem::Memory::plain);
     if (!state || state->id != *id) {
-      if (system_.find(pid) == id) ++read_failures_;  // Otherwise, it has just ended.
+      // A process that has just ended is no failure.
+      if (system_.find(pid) == id) ++read_failures_;
       continue;
     }
     if (known == before.end() || is_ignored) {
@@ -153,7 +154,7 @@ void Groups::count(const ProcessState& process, Tracked& tracked, Group& group) 
   count_threads(process, tracked, group);
 }
 
-// The states and places of threads count besides those of the process.
+// The states and wait channels of threads are counted in addition to those of the process.
 void Groups::count_threads(const ProcessState& process, Tracked& tracked, Group& group) const {
   decltype(tracked.threads) seen;
   for (const ThreadState& thread : process.threads) {

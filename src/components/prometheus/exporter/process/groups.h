@@ -33,9 +33,9 @@ class Groups {
 
  private:
   struct Tracked {
-    std::string group;  // Empty: none.
+    std::string group;  // Empty if the process is in no group.
     std::optional<ProcessState> state;
-    bool is_new = false;  // Started since the first look, and not counted yet.
+    bool is_new = false;  // Started after the first scan, and not counted yet.
     // The resources that each thread had used at the last scrape, by id and start time. A single
     // thread is included.
     std::map<std::pair<uint64_t, uint64_t>, Usage> threads;
@@ -60,7 +60,7 @@ class Groups {
     std::map<std::string, size_t> waits_in;
     std::map<std::string, ThreadGroup> threads;
 
-    // Everything but the counters.
+    // Resets all values of the groups except their counters.
     void forget_present();
   };
 
@@ -74,7 +74,7 @@ class Groups {
   GroupOptions options_;
   std::map<ProcessId, Tracked> tracked_;
   std::map<int64_t, ProcessId> by_pid_;
-  std::optional<uint64_t> first_look_ticks_;  // When the newest process of the first look began.
+  std::optional<uint64_t> first_look_ticks_;  // The start of the first scan's newest process.
   std::map<std::string, Group> groups_;
   size_t failures_ = 0;
   size_t read_failures_ = 0;

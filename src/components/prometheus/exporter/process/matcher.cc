@@ -11,7 +11,7 @@ namespace alloy::prometheus::exporter_process {
 namespace {
 
 std::string_view base_name(std::string_view path) {
-  return path.substr(path.rfind('/') + 1);  // npos + 1 is 0.
+  return path.substr(path.rfind('/') + 1);  // Without a slash, npos + 1 is 0.
 }
 
 std::string joined(const std::vector<std::string>& words) {

@@ -44,7 +44,7 @@ uint64_t sum_of_kilobytes(std::string_view text, std::string_view key) {
 // /proc/[pid]/stat: the name stands in brackets and may contain anything.
 struct Stat {
   std::string name;
-  std::vector<std::string_view> fields;  // From the state (the third one) on.
+  std::vector<std::string_view> fields;  // The fields from the third one, the state, on.
 };
 
 std::optional<Stat> parse_stat(std::string_view text) {
@@ -135,7 +135,7 @@ void read_memory(const std::string& folder, std::string_view status, ProcFileSys
   process.proportional_swapped_bytes = sum_of_kilobytes(*maps, "SwapPss:");
 }
 
-// "Uid: real effective saved file_system".
+// Reads the effective user id from the line "Uid: real effective saved file_system".
 std::optional<uint64_t> effective_user(std::string_view status) {
   constexpr std::string_view key = "Uid:";
   for (const std::string_view line : split(status, '\n')) {
@@ -233,7 +233,7 @@ std::optional<ProcessState> ProcFileSystem::read(int64_t pid, Memory memory) con
     auto thread = read_thread(fmt::format("{}/task/{}", folder, id), static_cast<uint64_t>(id));
     if (thread) process.threads.push_back(*std::move(thread));
   }
-  if (process.threads.size() < 2) process.threads.clear();  // The others have just ended.
+  if (process.threads.size() < 2) process.threads.clear();  // The other threads have just ended.
   return process;
 }
 

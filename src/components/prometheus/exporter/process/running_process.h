@@ -23,12 +23,12 @@ struct ProcessId {
 struct ProcessIdentity {
   int64_t pid = 0;
   int64_t parent_pid = 0;
-  std::string name;  // The kernel's short one.
+  std::string name;  // The kernel's short name of the process.
   std::vector<std::string> command_line;
   std::vector<std::string> cgroups;
   std::string user_name;
   std::string working_directory;
-  int64_t start_seconds = 0;  // Since 1970.
+  int64_t start_seconds = 0;  // Unix seconds.
 };
 
 // Counters of a process or thread.
@@ -51,7 +51,7 @@ struct ThreadState {
   uint64_t start_ticks = 0;
   std::string name;
   char state = 'S';
-  std::string waits_in;  // The kernel's function; empty: in none.
+  std::string waits_in;  // The kernel function it waits in, or empty.
   Usage usage;
 };
 
@@ -66,7 +66,7 @@ struct ProcessState {
   uint64_t swapped_bytes = 0;
   uint64_t proportional_bytes = 0;
   uint64_t proportional_swapped_bytes = 0;
-  int64_t open_files = -1;  // Unknown.
+  int64_t open_files = -1;  // -1 if the number is unknown.
   uint64_t open_files_max = 0;
   uint64_t thread_count = 0;
   std::string waits_in;
@@ -87,7 +87,7 @@ class ProcFileSystem {
   std::optional<ProcessId> find(int64_t pid) const;
   std::optional<ProcessState> read(int64_t pid, Memory memory) const;
   ProcessIdentity identify(const ProcessState& process) const;
-  // Since 1970.
+  // Returns the start time of the process in Unix seconds.
   int64_t start_seconds(ProcessId id) const;
 
  private:

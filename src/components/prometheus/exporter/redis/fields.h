@@ -7,7 +7,7 @@
 namespace alloy::prometheus::exporter_redis {
 
 struct Field {
-  std::string_view name;    // As the server calls it.
+  std::string_view name;    // The field's name in the server's response.
   std::string_view metric;  // The name after the namespace.
 };
 

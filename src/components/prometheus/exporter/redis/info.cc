@@ -12,7 +12,7 @@
 namespace alloy::prometheus::exporter_redis {
 namespace {
 
-// "calls=1,usec=2" with its separators.
+// Parses pairs such as "calls=1,usec=2", which `separator` divides.
 Info read_pairs(std::string_view text, char separator) {
   Info pairs;
   for (const std::string_view pair : split(text, separator)) {
@@ -200,7 +200,7 @@ int add_configuration(const Reply& reply, Namer out) {
     std::ranges::replace(metric, '-', '_');
     out.gauge(metric, *value->number());
   }
-  // A class, its hard limit, its soft limit and for how long that may be exceeded.
+  // Each client class has four words: its name, hard limit, soft limit and soft limit's seconds.
   if (const Reply* limits = reply.find("client-output-buffer-limit")) {
     const auto words = split(limits->text, ' ');
     for (size_t i = 0; i + 3 < words.size(); i += 4) {
@@ -277,7 +277,7 @@ void add_clients(std::string_view text, bool with_port, double now, Namer out) {
                                      {"flags", get(client, "flags")},
                                      {"db", get(client, "db")},
                                      {"host", address.substr(0, colon)}};
-    for (const std::string_view name : {"user", "resp"})  // Older servers don't tell them.
+    for (const std::string_view name : {"user", "resp"})  // Older servers lack these fields.
       if (!get(client, name).empty()) labels.emplace_back(name, get(client, name));
     if (with_port && colon != address.npos) labels.emplace_back("port", address.substr(colon + 1));
     out.add(MetricKind::gauge, "connected_client_info", "", labels, 1);

@@ -14,7 +14,7 @@ using redis::Info;
 using redis::read_info;
 using redis::Reply;
 
-// Names metrics, and says what most of them say as their help.
+// Gives metrics their full names, and most of them a default help text.
 class Namer {
  public:
   Namer(std::string_view name_space, Metrics& out) : prefix_(std::string(name_space)), out_(out) {

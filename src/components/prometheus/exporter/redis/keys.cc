@@ -39,7 +39,8 @@ end
 return answer
 )";
 
-// co_await ask(client, "GET", key), without a list that would live in the wrong frame.
+// Sends a command, as in co_await ask(client, "GET", key). The words live in this coroutine's
+// frame.
 template <class... Words>
 Task<Result<Reply>> ask(redis::Client* client, Words... words) {
   std::vector<std::string> command;
@@ -260,7 +261,7 @@ struct Group {
   double bytes = 0;
 };
 
-// The largest; all others together are one more.
+// Returns the largest groups, and one more group that sums up all others.
 std::vector<Group> largest_groups(const std::map<std::string, Group>& all, size_t groups_max) {
   std::vector<Group> groups;
   for (const auto& [name, group] : all) groups.push_back(group);
@@ -354,7 +355,7 @@ Task<Result<>> add_keys(redis::Client* client, std::shared_ptr<const KeyOptions>
 }
 
 Task<Result<>> run_script(redis::Client* client, std::string path, std::string text, Namer out) {
-  // Scripts can count on one argument, a 0.
+  // Scripts always get one argument, "0".
   const auto reply = co_await ask(client, "EVAL", std::move(text), "0", "0");
   const bool has_values = reply && !reply->items.empty();
   out.gauge("script_result", "Result of the collect script evaluation", {{"filename", path}},

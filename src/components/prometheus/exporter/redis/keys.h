@@ -11,8 +11,8 @@
 namespace alloy::prometheus::exporter_redis {
 
 struct KeyOptions {
-  std::vector<Place> patterns;  // Of keys to look at.
-  std::vector<Place> keys;      // The same with whole names.
+  std::vector<Place> patterns;  // Patterns of the keys to inspect.
+  std::vector<Place> keys;      // Exact names of keys to inspect.
   std::vector<Place> stream_patterns;
   std::vector<Place> streams;
   std::vector<Place> counted;       // Patterns of keys that are only counted.
@@ -23,7 +23,7 @@ struct KeyOptions {
   bool is_cluster = false;
 };
 
-// Adds what it can; the first problem is the result.
+// Adds all the key metrics that it can, and returns the first error.
 Task<Result<>> add_keys(redis::Client* client, std::shared_ptr<const KeyOptions> options,
                         int databases, Namer out);
 

@@ -18,7 +18,7 @@
 namespace alloy::prometheus::exporter_redis {
 namespace {
 
-constexpr int databases_usual = 16;  // If the server doesn't tell.
+constexpr int databases_usual = 16;  // Used if the server doesn't report the number.
 
 struct Arguments {
   bool include_exporter_metrics = false;
@@ -227,7 +227,7 @@ Task<Result<std::string>> Redis::password() const {
                                 ? arguments_.redis_password_map_file
                                 : arguments_.redis_password_file;
   if (file.empty()) co_return arguments_.redis_password.value;
-  // Read each time: passwords change.
+  // The file is read each time, since passwords change.
   CO_TRY(const std::string text,
          co_await run_blocking(blocking_, [file] { return read_file(file); }));
   if (!arguments_.redis_password_file.empty()) co_return std::string(trim(text));
@@ -299,7 +299,7 @@ Task<Result<>> Redis::read(SteadyTime deadline, StopToken stop, Namer out) {
            out);
   const auto cluster = info->find("cluster_enabled");
   if (cluster != info->end() && cluster->second == "1") {
-    databases = 1;  // Whatever its configuration says.
+    databases = 1;  // A cluster has one database, whatever its configuration says.
   } else if (databases == 0) {
     databases = databases_usual;
   }
@@ -310,7 +310,7 @@ Task<Result<>> Redis::read_more(redis::Client* client, std::shared_ptr<const Inf
                                 int databases, Namer out) {
   std::vector<redis::Client::Command> next{latest_latencies, slow_log_size, slow_log_last};
   if (has_latency_histogram(*info)) next.insert(next.begin() + 1, latency_histogram);
-  // If this fails, so do the questions.
+  // An error here is ignored, because the following commands then fail too.
   (void)co_await client->send_ahead(std::move(next));
   problems_.note("latencies", co_await read_latency(client, info, out));
   problems_.note("the slow log", co_await read_slow_log(client, out));

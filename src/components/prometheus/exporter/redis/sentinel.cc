@@ -50,7 +50,7 @@ double number_of(const Reply& names_and_values, std::string_view name) {
   return parse_double(text_of(names_and_values, name)).value_or(0);
 }
 
-// The number of those that neither this Sentinel nor several think to be down.
+// Counts the servers that are neither subjectively nor objectively down.
 double count_up(const Reply& servers) {
   return static_cast<double>(std::ranges::count_if(servers.items, [](const Reply& server) {
     const std::string_view flags = text_of(server, "flags");
@@ -66,7 +66,7 @@ void add_sentinel_info(const Info& info, Namer out) {
     const auto found = info.find(name);
     if (found != info.end()) out.gauge(name, help, {}, parse_double(found->second).value_or(0));
   }
-  // "master0:name=main,status=ok,address=127.0.0.1:6379,slaves=1,sentinels=3"
+  // The lines look like "master0:name=main,status=ok,address=127.0.0.1:6379,slaves=1,sentinels=3".
   for (const auto& [key, value] : info) {
     if (!key.starts_with("master") || !value.starts_with("name=")) continue;
     Info master;
@@ -102,7 +102,7 @@ void add_master(const WatchedMaster& watched, Namer out) {
             number_of(master, "last-ok-ping-reply") / 1000);
   out.gauge("sentinel_master_ok_sentinels", "The number of okay sentinels monitoring this master",
             labels,
-            count_up(watched.sentinels) + 1);  // The one that answers is not in its list.
+            count_up(watched.sentinels) + 1);  // The answering Sentinel doesn't list itself.
   out.gauge("sentinel_master_ok_slaves", "The number of okay slaves of the master", labels,
             count_up(watched.replicas));
 }

@@ -9,7 +9,7 @@ namespace alloy::prometheus::exporter_redis {
 // The section "Sentinel" of INFO.
 void add_sentinel_info(const Info& info, Namer out);
 
-// A master in the answer to SENTINEL MASTERS, with those to SENTINEL SENTINELS and SENTINEL SLAVES.
+// A master from SENTINEL MASTERS, with its replies to SENTINEL SENTINELS and SENTINEL SLAVES.
 struct WatchedMaster {
   Reply master;
   Reply sentinels;

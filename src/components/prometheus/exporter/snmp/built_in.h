@@ -18,7 +18,7 @@ std::vector<std::string> built_in_module_names();
 // Modules are read when they are first used: most of the fifty never are.
 class BuiltInModules {
  public:
-  // Null: there is none of this name.
+  // Returns null if there is no module of this name.
   std::shared_ptr<const Module> find(std::string_view name);
 
  private:

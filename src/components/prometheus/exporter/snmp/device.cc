@@ -10,7 +10,7 @@
 namespace alloy::prometheus::exporter_snmp {
 namespace {
 
-constexpr size_t values_max = 1'000'000;  // More is a device that goes round in circles.
+constexpr size_t values_max = 1'000'000;  // More values mean that the device's walk loops.
 
 class Reader {
  public:
@@ -59,7 +59,7 @@ Task<Result<>> Reader::get(std::vector<ObjectId> ids) {
            co_await client_->ask(
                query_of(net::SnmpPdu::Type::get, std::span(ids).subspan(at, count))));
     if (answer.error_status != 0) {
-      // Version 1 refuses all for one that is missing, and says which.
+      // SNMPv1 fails the whole request if one object is missing, and says which.
       const auto bad = static_cast<size_t>(std::max(answer.error_index, 0));
       if (version_ != 1 || answer.error_status != 2 || bad == 0 || bad > count)
         co_return fail(fmt::format("the device answered with error {}", answer.error_status));
@@ -98,10 +98,10 @@ Task<Result<Values>> Reader::walk(ObjectId start) {
       last = variable.id;
     }
     if (found.empty() && type != Type::get) {
-      type = Type::get;  // A single value has nothing below it.
+      type = Type::get;  // An empty walk may be of a scalar, so try a get.
     } else if (has_ended || type == Type::get) {
       co_return found;
-    } else if (found.size() == size_before) {  // The device goes round in circles.
+    } else if (found.size() == size_before) {  // The device's walk loops.
       if (module_->allows_disorder) co_return found;
       co_return fail("OID not increasing: " + write_object_id(last));
     }
@@ -112,7 +112,7 @@ Task<Result<Values>> Reader::walk(ObjectId start) {
 Task<> Reader::apply_filters(std::vector<ObjectId>* gets, std::vector<ObjectId>* walks) {
   for (const Filter& filter : module_->filters) {
     const auto found = co_await walk(filter.object);
-    if (!found) continue;  // Everything is walked instead.
+    if (!found) continue;  // Without the filter, the whole targets are walked.
     for (const ObjectId& target : filter.targets) {
       std::erase(*walks, target);
       std::erase_if(*gets, [&](const ObjectId& id) { return starts_with(id, target); });

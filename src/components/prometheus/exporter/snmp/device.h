@@ -10,7 +10,7 @@ namespace alloy::prometheus::exporter_snmp {
 
 using Values = std::map<ObjectId, net::SnmpVariable>;
 
-// Everything at the module's objects. The client is the module's alone.
+// Reads the values of all the module's objects. No other module may use the client meanwhile.
 Task<Result<Values>> read_device(net::SnmpClient* client, std::shared_ptr<const Module> module,
                                  int version, WalkSettings settings);
 

@@ -76,7 +76,7 @@ class TableReader {
   Result<> complete_metric(std::string_view keyword, std::string_view rest);
 
   Module module_;
-  // Of the objects that follow.
+  // These members apply to the objects on the following lines.
   ObjectId parent_;
   std::vector<Index> indexes_;
   std::vector<Lookup> lookups_;
@@ -161,7 +161,7 @@ Result<> TableReader::complete_metric(std::string_view keyword, std::string_view
     metric.help = rest;
   } else if (keyword == "date") {
     metric.date_pattern = rest;
-  } else if (keyword == "extract") {  // The name of its metric, the value, the expression.
+  } else if (keyword == "extract") {  // It has a metric name, a value and an expression.
     const size_t name_end = rest.find(' ');
     const size_t value_end = rest.find(' ', name_end + 1);
     if (!rest.starts_with(metric.name) || value_end == std::string_view::npos)

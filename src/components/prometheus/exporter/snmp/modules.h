@@ -29,7 +29,7 @@ bool starts_with(const ObjectId& id, const ObjectId& start);
 // This decides how the value of an object, or of a part of its index, is read.
 enum class ValueType : unsigned char {
   counter,
-  gauge,  // Any number.
+  gauge,  // A number of any type.
   date,   // DateAndTime of RFC 2579, as Unix seconds.
   parsed_date,
   ntp_time,
@@ -51,18 +51,19 @@ std::optional<ValueType> find_value_type(std::string_view name);
 
 using EnumValues = std::map<int64_t, std::string>;
 
-// A part of the numbers behind a table's object.
+// One part of a table row's index, which follows the object id of the column.
 struct Index {
   std::string label;
   ValueType type = ValueType::gauge;
-  size_t fixed_size = 0;    // 0: the size stands in front.
-  bool is_implied = false;  // It is the last, and its size what is left.
+  size_t fixed_size = 0;    // If 0, the index starts with its size.
+  bool is_implied = false;  // The last index part, which takes all remaining numbers.
   EnumValues values;
 };
 
 // Takes a label's value from another object of the same row, or takes labels away.
 struct Lookup {
-  std::vector<std::string> labels;  // Whose numbers find the row. Empty: `label` is dropped.
+  // The indexes that select the row. If empty, `label` is dropped.
+  std::vector<std::string> labels;
   std::string label;
   ObjectId object;
   ValueType type = ValueType::gauge;
@@ -72,7 +73,7 @@ struct Lookup {
 // Takes a number out of a text.
 struct Extract {
   SearchExpression expression;
-  std::string value;  // "$1"
+  std::string value;  // A template such as "$1".
 };
 
 struct Metric {
@@ -86,7 +87,7 @@ struct Metric {
   EnumValues values;
   std::string date_pattern;
   double offset = 0;
-  double scale = 0;  // 0: as it is.
+  double scale = 0;  // 0 means that the value isn't scaled.
 };
 
 // Gets the targets only at the indexes at which the value of an object matches an expression.
@@ -126,10 +127,10 @@ struct Auth {
 struct Config {
   std::map<std::string, Auth, std::less<>> auths;
   std::map<std::string, std::shared_ptr<const Module>, std::less<>> modules;
-  bool has_built_in_modules = false;  // Besides `modules`, which take precedence.
+  bool has_built_in_modules = false;  // Adds the built-in modules; `modules` take precedence.
 };
 
-// The text of a snmp.yml. Errors have the line.
+// Parses the text of a snmp.yml. Errors name the line.
 Result<Config> read_config(std::string_view yaml);
 
 }  // namespace alloy::prometheus::exporter_snmp

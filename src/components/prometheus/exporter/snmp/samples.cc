@@ -35,7 +35,7 @@ class Row {
   void look_up(const Lookup& lookup, const Values& values);
 
   OwnedLabels labels_;
-  std::map<std::string, std::vector<uint32_t>> numbers_;  // The key is the label.
+  std::map<std::string, std::vector<uint32_t>> numbers_;  // Index numbers by label.
 };
 
 Row::Row(const Metric& metric, std::span<const uint32_t> numbers, const Values& values) {
@@ -65,7 +65,7 @@ void Row::look_up(const Lookup& lookup, const Values& values) {
     const ValueType type = resolve_type(lookup.type, lookup.object, row, values, lookup.type);
     text = text_of(found->second, type, lookup.values);
   }
-  // Others may look further from here.
+  // Later lookups may use this value as their index.
   if (found != values.end() && found->second.kind == net::SnmpVariable::Kind::number)
     numbers_[lookup.label] = {static_cast<uint32_t>(found->second.number)};
   const auto known =
@@ -162,7 +162,7 @@ void Writer::add_text(const net::SnmpVariable& variable) {
   if (!metric_.extracts.empty()) {
     add_extracts(text);
   } else if (contains(labels_, metric_.name, &std::pair<std::string, std::string>::first)) {
-    add(metric_.name, MetricKind::gauge, 1);  // It is one of the row's labels.
+    add(metric_.name, MetricKind::gauge, 1);  // The value is already a label of the row.
   } else {
     add(metric_.name, MetricKind::gauge, 1, {metric_.name, text});
   }
@@ -172,7 +172,7 @@ void Writer::write(const net::SnmpVariable& variable) {
   switch (metric_.type) {
     case ValueType::counter:
     case ValueType::gauge:
-      return add_number(variable.number);  // Zero for texts.
+      return add_number(variable.number);  // The number is zero for texts.
     case ValueType::date:
       return add_number(read_date(variable.bytes));
     case ValueType::parsed_date:

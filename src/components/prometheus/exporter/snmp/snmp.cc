@@ -117,7 +117,7 @@ TargetArguments read_target(const Target& labels) {
                                                           {"walk_params", &target.walk_params},
                                                           {"snmp_context", &target.snmp_context}};
   for (const auto& [key, value] : labels.labels()) {
-    if (key == "target") continue;  // Has a meaning of its own in SNMP, and isn't a label.
+    if (key == "target") continue;  // "target" is the SNMP address, not a label.
     const auto field = known.find(key);
     (field == known.end() ? target.labels[std::string(key)] : *field->second) = value;
   }

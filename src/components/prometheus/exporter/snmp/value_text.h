@@ -8,8 +8,8 @@
 
 namespace alloy::prometheus::exporter_snmp {
 
-// The type of an address or port whose kind is a number in front of it: 1 is an IPv4 address. None:
-// the kind is unknown.
+// Returns the type of an address or port from the number that gives its kind, such as 1 for IPv4.
+// Returns nothing if the kind is unknown.
 std::optional<ValueType> find_type(ValueType type, int64_t kind);
 
 std::string text_of(const net::SnmpVariable& variable, ValueType type, const EnumValues& values);
@@ -18,7 +18,7 @@ std::string text_of(const net::SnmpVariable& variable, ValueType type, const Enu
 // missing counts as zeros.
 std::string take_index(std::span<const uint32_t>& numbers, const Index& index);
 
-// "2026-1-2,3:4:5.6,+1:0" in the eight or eleven bytes of DateAndTime (RFC 2579), as Unix seconds.
+// Converts the eight or eleven bytes of a DateAndTime (RFC 2579) to Unix seconds.
 std::optional<double> read_date(std::string_view bytes);
 // The first half of an NTP timestamp has the seconds since 1900.
 std::optional<double> read_ntp_time(std::string_view bytes);

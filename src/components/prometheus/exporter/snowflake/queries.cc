@@ -137,7 +137,7 @@ constexpr auto general = std::to_array<Query>({
      2, "snowflake_db_replication_", replication},
 });
 
-// The second is only asked with deleted tables.
+// The second query only runs if deleted tables are included.
 constexpr auto about_tables = std::to_array<Query>({
     {"tables",
      "SELECT table_name, id AS table_id, table_schema AS schema_name, table_schema_id AS "

@@ -9,7 +9,7 @@
 namespace alloy::prometheus::exporter_snowflake {
 
 std::span<const sql::Query> queries();
-// About tables; without `with_deleted` those that are gone are left out.
+// Returns the queries about tables. Deleted tables are only included with `with_deleted`.
 std::span<const sql::Query> table_queries(bool with_deleted);
 
 }  // namespace alloy::prometheus::exporter_snowflake

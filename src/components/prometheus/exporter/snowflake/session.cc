@@ -16,11 +16,11 @@
 namespace alloy::prometheus::exporter_snowflake {
 namespace {
 
-constexpr Duration end_timeout = 3s;  // For what has to be said even if time is up.
+constexpr Duration end_timeout = 3s;  // For cleanup requests after the deadline.
 constexpr std::string_view still_running = "333333";
 constexpr std::string_view still_running_long = "333334";
 
-// "XY12345" of "xy12345.eu-west-1.aws": the rest says where it is.
+// Returns "XY12345" for "xy12345.eu-west-1.aws", dropping the region and cloud.
 std::string short_account(std::string_view account) {
   return to_upper(account.substr(0, account.find('.')));
 }
@@ -107,7 +107,7 @@ Task<Result<>> Session::read_chunks(JsonNode data, std::vector<sql::Rows::Value>
     CO_TRY(const auto response, co_await client_->fetch(std::move(request), stop));
     if (!response.is_success())
       co_return fail("a part of the answer has status " + response.status_line);
-    // The rows stand there without the brackets of a list.
+    // A chunk has the rows without the enclosing brackets of a JSON list.
     CO_TRY(const JsonDocument rows, JsonDocument::parse("[" + response.body + "]"));
     sql::read_json_rows(rows.root(), *out);
   }
@@ -119,7 +119,7 @@ Task<Result<sql::Rows>> Session::query(std::string statement, SteadyTime deadlin
   auto rows = co_await run(id, std::move(statement), deadline, std::move(stop));
   const bool goes_on = !rows && (rows.error().kind() == ErrorKind::timeout ||
                                  rows.error().kind() == ErrorKind::stopped);
-  // Else it would cost credits beside those of the next scrapes.
+  // The query is aborted, or it would keep costing credits during later scrapes.
   if (goes_on)
     (void)co_await ask("/queries/v1/abort-request?requestId=" + random_uuid(),
                        fmt::format(R"({{"requestId":"{}"}})", id),
@@ -133,7 +133,7 @@ Task<Result<sql::Rows>> Session::run(std::string id, std::string statement, Stea
   body.flag("asyncExec", false).number("sequenceId", 1).text("sqlText", statement);
   CO_TRY(JsonDocument answer,
          co_await ask("/queries/v1/query-request?requestId=" + id, body.json(), deadline, stop));
-  // After some time it answers that it goes on, and where to wait.
+  // For a long query, Snowflake answers that it is still running, and gives a URL to poll.
   while (!answer.root()["success"].boolean()) {
     if (real_clock().steady() >= deadline)
       co_return fail("the query takes too long", ErrorKind::timeout);

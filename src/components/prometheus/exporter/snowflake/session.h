@@ -13,22 +13,22 @@ namespace alloy::prometheus::exporter_snowflake {
 
 struct Login {
   std::string address;
-  std::string account;  // "myorg-account123" or "xy12345.eu-west-1"
+  std::string account;  // Like "myorg-account123" or "xy12345.eu-west-1".
   std::string user;
-  std::string password;     // Or:
-  std::string private_key;  // PEM.
+  std::string password;     // A private key may be used instead.
+  std::string private_key;  // The key is in PEM format.
   std::string key_password;
   std::string role;
   std::string warehouse;
 };
 
-// "https://myorg-account123.snowflakecomputing.com"; accounts in China have another domain.
+// Returns a URL like "https://myorg-account123.snowflakecomputing.com". China has another domain.
 std::string address_of(std::string_view account);
 
 // Creates a token with the private key, which is valid for an hour.
 Result<std::string> make_proof(const Login& login, WallTime now);
 
-// From one strand.
+// A session must be used from one strand.
 class Session {
  public:
   static Task<Result<std::shared_ptr<Session>>> open(Login login,

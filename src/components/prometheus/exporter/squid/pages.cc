@@ -63,11 +63,11 @@ constexpr auto counters = std::to_array<Counter>({
     {"swap.outs", "swap_outs_total", "The number of objects saved to disk"},
 });
 
-// A line of the page "info", and what its number is.
+// A line of Squid's page "info", with the unit and meaning of its number.
 struct Line {
   std::string_view label;
   std::string_view unit;
-  std::string_view help = {};  // Empty: the label.
+  std::string_view help = {};  // If empty, the label is the help text.
 };
 
 constexpr auto lines = std::to_array<Line>({
@@ -174,7 +174,7 @@ void add_line(std::string_view label, std::string_view value, Metrics& out) {
   const auto found = named_lines().find(label);
   if (found == named_lines().end()) return;
   const auto& [name, help, unit] = found->second;
-  // "5min: 0.0%, 60min: 0.0%"
+  // Averages look like "5min: 0.0%, 60min: 0.0%", while other values are a single number.
   if (!value.starts_with("5min:")) {
     if (const auto number = first_number(value))
       out.gauge(name, fmt::format("{} in {}", help, unit), {}, *number);
@@ -211,7 +211,7 @@ void add_information(std::string_view page, Metrics& out) {
   for (const std::string_view raw : split(page, '\n')) {
     const std::string_view line = trim(raw);
     const size_t colon = line.find(':');
-    if (colon == line.npos) {  // "56 StoreEntries with MemObjects"
+    if (colon == line.npos) {  // Such a line is like "56 StoreEntries with MemObjects".
       const size_t blank = line.find(' ');
       if (blank != line.npos) add_line(trim(line.substr(blank)), line.substr(0, blank), out);
       continue;
@@ -219,7 +219,7 @@ void add_information(std::string_view page, Metrics& out) {
     const std::string_view label = line.substr(0, colon);
     const std::string_view value = trim(line.substr(colon + 1));
     if (label == "Squid Object Cache") {
-      version = value.substr(value.find(' ') + 1);  // "Version 5.7"
+      version = value.substr(value.find(' ') + 1);  // The value is like "Version 5.7".
     } else if (label == "Build Info") {
       build = value;
     } else if (label == "Service Name") {
@@ -236,9 +236,9 @@ void add_information(std::string_view page, Metrics& out) {
 
 void add_service_times(std::string_view page, Metrics& out) {
   std::string_view what;
-  std::string name;  // Of `what`; empty if that isn't told.
+  std::string name;  // The metric name for `what`; empty if it isn't exposed.
   for (std::string_view line : split(page, '\n')) {
-    // "HTTP Requests (All):   5%   0.00091  0.00091"; the next lines begin with their percentage.
+    // A block begins like "HTTP Requests (All): 5% 0.00091 0.00091". Later lines have no title.
     const size_t colon = line.find(':');
     if (colon != line.npos) {
       what = trim(line.substr(0, colon));

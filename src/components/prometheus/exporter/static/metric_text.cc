@@ -40,7 +40,7 @@ class Reader {
   }
 
  private:
-  // All of these start at the current character, and leave what they have not read.
+  // These methods start at the current character, and leave the unread rest of the text.
   Result<> read_line();
   Result<> read_comment();
   Result<> read_metadata(std::string_view keyword);

@@ -20,7 +20,7 @@ enum class Part : unsigned char { value, count, sum };
 // Points into the text.
 struct TextSample {
   Part part = Part::value;
-  std::vector<std::pair<std::string_view, std::string_view>> labels;  // Values as written.
+  std::vector<std::pair<std::string_view, std::string_view>> labels;  // The values are as written.
   std::optional<double> bound;  // The quantile or bucket boundary, which is then no longer a label.
   double value = 0;
   std::optional<int64_t> milliseconds;
@@ -36,12 +36,12 @@ class TextFamily {
   void add(TextSample sample);
   void write(std::string& out) const;
 
-  std::optional<FamilyType> type;  // Nothing: neither said nor taken for untyped yet.
+  std::optional<FamilyType> type;  // Unset until the type is declared or taken as untyped.
   std::optional<std::string_view> help;
 
  private:
   struct Metric {
-    std::string labels;  // `a="b",c="d"`
+    std::string labels;  // The labels in the form `a="b",c="d"`.
     std::optional<int64_t> milliseconds;
     std::vector<std::pair<double, double>> points;  // Bounds and their values.
     double value = 0;
@@ -61,8 +61,8 @@ class TextFamily {
 
 class TextFamilies {
  public:
-  // The family that a name of the text belongs to, and as what: "x_count" is part of the histogram
-  // "x" if there is one.
+  // Returns the family that a sample's name belongs to, and the sample's role in it. For example,
+  // "x_count" is part of the histogram "x" if there is one.
   std::pair<TextFamily&, Part> find_or_add(std::string_view name);
   // Returns the families with samples, in the order of the text.
   std::string to_text() const;

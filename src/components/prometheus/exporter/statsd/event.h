@@ -28,7 +28,7 @@ struct Event {
   std::string name;
   EventLabels labels;
   std::vector<Measurement> measurements = {};
-  double count = 0;  // The sum of their `times`.
+  double count = 0;  // The sum of the measurements' `times`.
 };
 
 using Events = std::vector<Event>;

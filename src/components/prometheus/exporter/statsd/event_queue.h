@@ -23,7 +23,7 @@ class EventQueue {
 
   // Waits as long as the queue is full. From any strand.
   Task<> add(Events events, StopToken stop);
-  // Hands over until asked to stop, and then what is left.
+  // Passes events on until it is asked to stop, and then passes on the rest.
   Task<> run(StopToken stop);
   // Another queue gets the events from now on, so nobody waits for room in this one.
   void set_replaced() { is_replaced_ = true; }

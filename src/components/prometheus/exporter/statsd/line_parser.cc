@@ -23,7 +23,7 @@ void parse_tag(std::string_view tag, char separator, SelfCounters& counters, Eve
   labels[escape_metric_name(tag.substr(0, at))] = tag.substr(at + 1);
 }
 
-// Tags between commas. Nothing after the last comma is no error, nothing before one is.
+// Parses comma-separated tags. An empty tag is an error, unless it follows the last comma.
 void parse_tags(std::string_view text, char separator, bool has_hashes, SelfCounters& counters,
                 EventLabels& labels) {
   while (!text.empty()) {
@@ -82,7 +82,7 @@ class Sample {
   SelfCounters& counters_;
   EventLabels& labels_;
   Events& out_;
-  const size_t first_;  // The events of this line begin there.
+  const size_t first_;  // The index of this line's first event.
   std::string_view type_;
   double divisor_ = 1;
   double repetitions_ = 1;

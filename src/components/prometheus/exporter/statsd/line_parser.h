@@ -9,10 +9,10 @@
 namespace alloy::prometheus::exporter_statsd {
 
 struct TagStyles {
-  bool dogstatsd = true;  // name:1|c|#tag:value
-  bool influxdb = true;   // name,tag=value:1|c
-  bool librato = true;    // name#tag=value:1|c
-  bool signalfx = true;   // name[tag=value]:1|c
+  bool dogstatsd = true;  // Tags as in "name:1|c|#tag:value".
+  bool influxdb = true;   // Tags as in "name,tag=value:1|c".
+  bool librato = true;    // Tags as in "name#tag=value:1|c".
+  bool signalfx = true;   // Tags as in "name[tag=value]:1|c".
 };
 
 // Adds the events of one line to `out`; what is wrong with it is counted.

@@ -23,11 +23,11 @@ struct LineHandler {
   std::shared_ptr<Relay> relay = nullptr;
   incoming::Admission& admission;
   Logger logger;
-  std::shared_ptr<const void> owner;  // It owns the counters and the queue.
+  std::shared_ptr<const void> owner;  // Keeps the counters and the queue alive.
 
-  // A line without its end.
+  // Parses one line, given without its line end.
   void take(std::string_view line, Events& out) const;
-  // Lines with ends between them.
+  // Parses a packet of lines that are separated by line ends.
   Events take_packet(std::string_view packet) const;
 };
 
@@ -48,15 +48,15 @@ class CurrentHandler {
   std::shared_ptr<const LineHandler> handler_ GUARDED_BY(mutex_);
 };
 
-// The intake outlives it.
+// The intake must outlive the listener.
 using Listener = incoming::LineServer;
 
 Result<std::unique_ptr<Listener>> listen_udp(Executor& executor, const std::string& address,
                                              int buffer_bytes, const CurrentHandler& current);
 Result<std::unique_ptr<Listener>> listen_tcp(Executor& executor, const std::string& address,
                                              const CurrentHandler& current);
-// `mode` as chmod takes it: "755".
-// Does for the copy of a component what binding does for a port (net/socket/dry_run_ports.h).
+// try_unixgram() checks the path for a component's dry run (net/socket/dry_run_ports.h). The `mode`
+// of listen_unixgram() is octal as for chmod, such as "755".
 Result<> try_unixgram(Executor& executor, const std::string& path);
 Result<std::unique_ptr<Listener>> listen_unixgram(Executor& executor, const std::string& path,
                                                   const std::string& mode, int buffer_bytes,

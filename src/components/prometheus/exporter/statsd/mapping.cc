@@ -57,7 +57,7 @@ struct Mapper::GlobTree {
   struct Node {
     std::map<std::string, std::unique_ptr<Node>, std::less<>> children;
     std::unique_ptr<Node> star;
-    std::optional<size_t> result;  // The first mapping that ends here.
+    std::optional<size_t> result;  // The first mapping whose glob ends at this node.
   };
 
   void add(std::string_view match, size_t index, std::optional<EventType> type) {
@@ -73,7 +73,7 @@ struct Mapper::GlobTree {
     }
   }
 
-  // The mapping that stands first, or without order the first one found.
+  // Finds the earliest matching mapping in the configuration, or the first one found if unordered.
   void find(const Node& node, const Parts& parts, size_t at, Parts& captures) {
     if (at == parts.size()) {
       if (node.result && (!best || *node.result < *best)) {

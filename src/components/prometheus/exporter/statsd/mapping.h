@@ -23,13 +23,14 @@ enum class ObserverKind : unsigned char { unsaid, histogram, summary };
 struct Mapping {
   std::string match;
   std::string name;
-  std::vector<std::pair<std::string, std::string>> labels;  // Their values may refer to parts.
+  // Values may refer to parts of the name.
+  std::vector<std::pair<std::string, std::string>> labels;
   bool honor_labels = false;
   ObserverKind observer = ObserverKind::unsaid;
   std::shared_ptr<const re2::RE2> expression;  // Null: `match` is a glob.
   std::string help;
   bool is_dropped = false;
-  std::optional<EventType> event_type;  // Only these.
+  std::optional<EventType> event_type;  // If set, only events of this type match.
   Duration ttl{};
   std::optional<double> scale;
   // The settings of this mapping, including the defaults.
@@ -39,11 +40,11 @@ struct Mapping {
 
 struct MappingConfig {
   std::vector<Mapping> mappings;
-  // For what no mapping matches.
+  // The settings for names that no mapping matches.
   Mapping defaults;
   // Decides whether exact parts of a glob take precedence over an earlier "*".
   bool ignores_order = false;
-  // What Grafana Alloy refuses, but does no harm.
+  // Mistakes that Grafana Alloy refuses, but that do no harm.
   std::vector<std::string> warnings;
 };
 

@@ -33,7 +33,7 @@ struct Fields {
   bool has_histogram = false;
   SummaryFields summary;
   HistogramFields histogram;
-  // These stand beside the options, where the first versions of statsd_exporter had them.
+  // The first versions of statsd_exporter had quantiles and buckets outside of the options.
   std::optional<Objectives> old_objectives;
   std::vector<double> old_buckets;
 };
@@ -126,7 +126,7 @@ Fields read_mapping(const YamlNode& node, YamlErrors& errors) {
   fields.read("labels", labels);
   mapping.labels.assign(labels.begin(), labels.end());
   fields.read("honor_labels", mapping.honor_labels);
-  read_observer(fields, "timer_type", mapping.observer);  // Its name at first.
+  read_observer(fields, "timer_type", mapping.observer);  // The old name of `observer_type`.
   read_observer(fields, "observer_type", mapping.observer);
   read_match_type(fields, out.match_type);
   fields.read("help", mapping.help);
@@ -167,7 +167,7 @@ Fields read_defaults(const YamlNode* node, MappingConfig& config, YamlErrors& er
     fields.read("ttl", out.mapping.ttl);
     read_options(fields, out);
   }
-  // In the defaults the old names only fill in, and old quantiles replace all options of summaries.
+  // In the defaults, old fields only fill gaps, but old quantiles then replace all summary options.
   if (!out.summary.objectives && out.old_objectives) out.summary = {out.old_objectives};
   if (out.histogram.buckets.empty()) out.histogram.buckets = out.old_buckets;
   if (out.histogram.buckets.empty()) out.histogram.buckets = default_buckets();
@@ -176,7 +176,7 @@ Fields read_defaults(const YamlNode* node, MappingConfig& config, YamlErrors& er
   return out;
 }
 
-// Fills in what the mapping leaves to the defaults, and those to the usual.
+// Fills a mapping's unset fields from the configured defaults, and else from the built-in ones.
 void settle(const Fields& fields, const Fields& defaults, Mapping& mapping) {
   if (mapping.observer == ObserverKind::unsaid) mapping.observer = defaults.mapping.observer;
   if (mapping.ttl == Duration::zero()) mapping.ttl = defaults.mapping.ttl;

@@ -73,7 +73,7 @@ bool MetricStore::has_other_type(const std::string& name, MetricType type) const
 
 bool MetricStore::conflicts(const std::string& name, MetricType type) const {
   if (has_other_type(name, type)) return true;
-  // A histogram's or summary's own series must not be somebody else's.
+  // The _sum, _count and _bucket names of a histogram or summary must not belong to other metrics.
   if (type == MetricType::histogram || type == MetricType::summary) {
     return has_other_type(name + "_sum", type) || has_other_type(name + "_count", type) ||
            (type == MetricType::histogram && has_other_type(name + "_bucket", type));
@@ -150,7 +150,7 @@ void MetricStore::handle(Event& event) {
   } else {
     counters_.unmapped.add(event.count);
     name = escape_metric_name(event.name);
-    // The line may be ",tag=x:1|c".
+    // A line such as ",tag=x:1|c" has an empty name.
     if (name.empty()) return counters_.count_event_error("empty_metric_name", event.count);
   }
   Series* series = nullptr;
@@ -188,7 +188,7 @@ void MetricStore::record(Series& series, EventType type, const Measurement& meas
 void MetricStore::remove_stale() {
   const MutexLock lock(mutex_);
   for (auto& [name, family] : families_) remove_stale(family);
-  // Names can be as many as series.
+  // Empty families are removed, since there can be as many names as series.
   std::erase_if(families_, [](const auto& entry) { return entry.second.series.empty(); });
 }
 

@@ -21,7 +21,7 @@ namespace alloy::prometheus::exporter_statsd {
 
 struct CacheOptions {
   CacheKind kind = CacheKind::lru;
-  size_t size_max = 0;  // 0: no cache.
+  size_t size_max = 0;  // 0 disables the cache.
 };
 
 class MetricStore {
@@ -32,18 +32,18 @@ class MetricStore {
   MetricStore(MappingConfig config, CacheOptions cache, SelfCounters& counters, Clock& clock,
               PageRoom room, size_t series_max = series_default_max);
 
-  // From any thread.
+  // May be called from any thread.
   void handle(Event& event);
   void remove_stale();
-  // Samples take several times the memory of their lines. So `take_part` gets `out` whenever that
-  // has many, and it is emptied then.
+  // Samples take several times the memory of their text. So whenever `out` has many, it is passed
+  // to `take_part` and then emptied.
   void collect(MetricFamilies& out,
                const std::function<void(const MetricFamilies&)>& take_part = nullptr);
 
  private:
   struct HistogramState {
     std::vector<double> bounds;
-    std::vector<double> counts;  // One a bound, and one above all of them.
+    std::vector<double> counts;  // One count per bound, and one above all bounds.
     double sum = 0;
   };
   struct SummaryState {
@@ -61,7 +61,8 @@ class MetricStore {
     MetricType type = MetricType::counter;
     std::string help;
     std::map<MetricLabels, Series> series;
-    std::map<std::vector<std::string>, size_t> label_names;  // How many series have each set.
+    // Series counts per set of label names.
+    std::map<std::vector<std::string>, size_t> label_names;
   };
 
   // Maps the name of the event.
@@ -85,7 +86,7 @@ class MetricStore {
   Mapper mapper_ GUARDED_BY(mutex_);
   std::optional<MappingCache> cache_ GUARDED_BY(mutex_);
   std::map<std::string, Family> families_ GUARDED_BY(mutex_);
-  size_t series_ GUARDED_BY(mutex_) = 0;  // Of all families.
+  size_t series_ GUARDED_BY(mutex_) = 0;  // The number of series in all families.
 };
 
 }  // namespace alloy::prometheus::exporter_statsd

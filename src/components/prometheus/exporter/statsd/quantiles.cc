@@ -13,7 +13,7 @@ QuantileStream::QuantileStream(Objectives objectives, size_t buffer_max)
 void QuantileStream::insert(double value, size_t times) {
   constexpr size_t single_times_max = 100;
   if (times > single_times_max) {
-    // One sample marks the first of its ranks, and one the last.
+    // A repeated value is stored as two samples, for its first and its last rank.
     if (!buffer_.empty()) flush();
     buffer_.assign(2, value);
     return flush(static_cast<double>(times - 1));
@@ -112,7 +112,7 @@ QuantileWindow::QuantileWindow(WindowOptions options, SteadyTime now)
       next_turn_(now + part_) {}
 
 void QuantileWindow::turn(SteadyTime now) {
-  // After a long silence once around is enough.
+  // After a long silence, clearing each stream once is enough.
   for (size_t i = 0; now >= next_turn_ && i < streams_.size(); ++i) {
     streams_[oldest_].clear();
     oldest_ = (oldest_ + 1) % streams_.size();

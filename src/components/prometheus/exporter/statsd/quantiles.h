@@ -30,7 +30,7 @@ class QuantileStream {
  private:
   struct Sample {
     double value = 0;
-    double width = 0;  // The number of ranks between it and the previous one.
+    double width = 0;  // The number of ranks between this sample and the previous one.
     double delta = 0;  // The uncertainty of its rank.
   };
 
@@ -40,12 +40,13 @@ class QuantileStream {
   void flush(double last_width = 1);
   void compress();
 
-  std::shared_ptr<const Objectives> objectives_;  // Copies would take most of a series' memory.
+  // Shared, as copies would dominate a series' memory.
+  std::shared_ptr<const Objectives> objectives_;
   size_t buffer_max_;
   std::vector<double> buffer_;
   bool is_buffer_sorted_ = true;
   std::vector<Sample> samples_;  // Sorted by value.
-  double count_ = 0;             // In the samples.
+  double count_ = 0;             // The number of values that the samples represent.
 };
 
 struct WindowOptions {

@@ -22,9 +22,9 @@ class Relay {
   Relay(const Relay&) = delete;
   Relay& operator=(const Relay&) = delete;
 
-  // From any thread; never waits.
+  // Queues a line. It may be called from any thread, and never waits.
   void add(std::string_view line);
-  // Sends what waits for more, each second, until asked to stop; then the rest.
+  // Sends the incomplete datagram each second until it is asked to stop, and then the rest.
   Task<> run(StopToken stop);
 
  private:

@@ -30,7 +30,7 @@ class SelfCounters {
   Counter& tags;
   Counter& tag_errors;
   Gauge& mappings;
-  // Only with a cache.
+  // Is only called if the mapping cache is enabled.
   void count_cache(bool is_hit, size_t length);
 };
 

@@ -74,7 +74,7 @@ Result<MappingConfig> load_mappings(const std::string& path, const Logger& logge
   return config;
 }
 
-// Datagrams are not compressed, so it takes much traffic to fill this.
+// Datagrams are not compressed, so it takes much traffic to use up this much memory.
 constexpr size_t statsd_room_bytes = size_t{640} << 20;
 
 // Events that wait may take a quarter of the memory limit, so that their series still have room.
@@ -217,7 +217,7 @@ Task<Result<>> Statsd::serve(std::shared_ptr<Session> session, StopToken stop) {
   if (former_relay) {
     StopSource stopped;
     stopped.request_stop();
-    co_await former_relay->run(stopped.get_token());  // This sends what it still has.
+    co_await former_relay->run(stopped.get_token());  // The old relay sends its remaining lines.
   }
   const auto handler = handler_.get();
   CO_TRY(co_await listen(arguments));

@@ -16,8 +16,8 @@ namespace alloy::prometheus::exporter_unix {
 class Collector {
  public:
   virtual ~Collector() = default;
-  // Adds its metrics. What it added before it failed stays. no_data() where the machine has
-  // nothing of the kind.
+  // Adds the collector's metrics, which are kept even if it then fails. Returns no_data() if the
+  // machine has nothing of the kind.
   virtual Result<> collect(Metrics& out) = 0;
 };
 

@@ -14,10 +14,10 @@ Result<std::optional<SearchExpression>> optional_expression(std::string_view sou
 
 class Filter {
  public:
-  // Everything passes an empty one.
+  // An empty filter passes every name.
   Filter() = default;
   static Result<Filter> create(std::string_view include, std::string_view exclude);
-  // The same, where only one of the two may be given.
+  // Like create(), but only one of the two expressions may be given.
   static Result<Filter> create_exclusive(std::string_view include, std::string_view exclude);
 
   bool passes(std::string_view name) const {

@@ -27,7 +27,7 @@ class Node {
   struct Entry {
     std::string_view name;
     std::unique_ptr<Collector> collector;
-    std::string last_error;  // Told once, until it changes.
+    std::string last_error;  // Each error is logged once, until it changes.
   };
 
   Node(Logger logger, Clock& clock) : logger_(std::move(logger)), clock_(clock) {}

@@ -15,7 +15,7 @@ void BatchExtras::begin(const MetricBatch& batch, MetadataTable& metadata, Exemp
   });
   if (exemplars == Exemplars::attached) {
     for (const Exemplar& exemplar : batch.exemplars) exemplars_.push_back({&exemplar});
-    // In the order of the batch within one series.
+    // Within one series, the exemplars keep their order in the batch.
     std::ranges::sort(exemplars_, {}, [](const Attachment& attachment) {
       return std::pair(attachment.exemplar->series, attachment.exemplar);
     });

@@ -13,7 +13,7 @@ class BatchExtras {
  public:
   enum class Exemplars : unsigned char { ignored, attached };
 
-  // Goes over to another batch, which must outlive the use.
+  // Switches to another batch, which must stay alive while it is used.
   void begin(const MetricBatch& batch, MetadataTable& metadata, Exemplars exemplars);
 
   // Returns the data for a sample or histogram. An exemplar belongs to the first one of its series.
@@ -25,7 +25,7 @@ class BatchExtras {
   }
   // Tells whether the batch has more than the metadata of series.
   bool has_attachments() const { return !created_.empty() || !exemplars_.empty(); }
-  // The exemplars that went with nothing.
+  // Returns the exemplars that weren't attached to any sample or histogram.
   std::vector<const Exemplar*> left_over() const;
 
  private:

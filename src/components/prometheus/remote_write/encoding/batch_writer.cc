@@ -22,7 +22,7 @@ void BatchWriter::forget() {
   for (const LabelId id : held_) fetch_text(pool_, id);
   for (const LabelId id : held_) pool_.release(id);
   held_.clear();
-  // Places of this request are behind the ones of the next.
+  // Series numbers keep rising, so that cached positions from earlier requests are recognized.
   first_series_ += series_count() + 1;
   if (first_series_ > UINT32_MAX / 2) {
     places_.assign(places_count, {});
@@ -47,8 +47,8 @@ std::span<const BatchWriter::Part> BatchWriter::parts_of(uint32_t series) const 
   return std::span(parts_).subspan(begin, series_ends_[series] - begin);
 }
 
-// Mostly it is at the same place. Otherwise looks a little ahead only: labels are sorted, so equal
-// ones come in the same order.
+// A label usually has the same index in both series. Otherwise only the next few are searched:
+// labels are sorted, so equal ones come in the same order.
 inline const BatchWriter::Part* BatchWriter::find_near(std::span<const Part> parts, size_t index,
                                                        size_t& hint, LabelId id) {
   if (index < parts.size() && parts[index].id == id) {
@@ -65,13 +65,13 @@ inline const BatchWriter::Part* BatchWriter::find_near(std::span<const Part> par
   return nullptr;
 }
 
-// Makes the plan for a label that is in neither of the two series.
+// Plans how to write a label that is in neither the previous nor the reference series.
 void BatchWriter::look_up(LabelId label, Plan& plan) {
   const Place& place = place_of(label);
   if (place.series >= first_series_ && place.part.id == label) {
     plan.elsewhere = place.part.position;
     plan.size = place.part.size;
-    // The pair that was not seen for longest is the one that tells most.
+    // The label pair that was unseen for longest is the best guide to a similar earlier series.
     reference_ = std::min(reference_, place.series - first_series_);
   } else {
     const std::string_view text = pool_.encoded(label);
@@ -82,9 +82,10 @@ void BatchWriter::look_up(LabelId label, Plan& plan) {
 
 size_t BatchWriter::measure(std::span<const LabelId> labels) {
   plans_.resize(labels.size());
-  // The index wraps around if there is none.
+  // If there is no previous series, the index wraps around.
   const std::span<const Part> before = parts_of(series_count() - 1);
-  // Series that repeat others do so in their order: the one behind the last is tried first.
+  // Series tend to repeat earlier ones in order, so the one after the last reference is tried
+  // first.
   const uint32_t guess = reference_ == no_series ? no_series : reference_ + 1;
   const std::span<const Part> guessed = parts_of(guess);
   reference_ = no_series;
@@ -189,7 +190,7 @@ void BatchWriter::write_head(size_t message_size) {
 
 bool BatchWriter::begin_series(const Series& series, size_t field_size) {
   const auto labels = series.labels().unpack(labels_);
-  // Room first, so that nothing moves while it is being read.
+  // Room is made first, so that the parts aren't reallocated while they are read.
   make_room_for_parts(labels.size());
   const size_t labels_size = measure(labels);
   bytes_wanted_ = SnappyWriter::bound(labels_size + field_size, labels.size() + 5);
@@ -199,7 +200,7 @@ bool BatchWriter::begin_series(const Series& series, size_t field_size) {
   return true;
 }
 
-// Most of a point is as it was in the last one, at the distance at which the labels repeat too.
+// Most bytes of a point equal those of the last point, at the same copy distance as the labels.
 void BatchWriter::write_point(const Point& point, const char* text) {
   const Point& last = last_point_;
   if (last.size != point.size) {
@@ -215,7 +216,7 @@ void BatchWriter::write_point(const Point& point, const char* text) {
     return;
   }
   size_t front = point_value_offset + equal_bytes;
-  // A copy of its own would cost as much as the few bytes.
+  // A separate Snappy copy of so few bytes would cost as much as the bytes themselves.
   if (front < 6 && !out_.continues(last.position)) front = 0;
   if (front != 0) out_.copy(last.position, static_cast<uint32_t>(front));
   if (last.timestamp_ms != point.timestamp_ms) {

@@ -39,7 +39,7 @@ class BatchWriter final : public RequestWriter {
   size_t bytes_wanted() const override { return bytes_wanted_; }
 
  private:
-  // A pair where it stands in the request.
+  // A label pair and its position in the request.
   struct Part {
     LabelId id = 0;
     uint32_t size = 0;
@@ -48,23 +48,23 @@ class BatchWriter final : public RequestWriter {
   // The position of a pair.
   struct Place {
     Part part;
-    uint32_t series = 0;  // Below first_series_: of an earlier request, which is nowhere.
+    uint32_t series = 0;  // A number below `first_series_` is from an earlier request.
   };
   // The information about a label of the current series.
   struct Plan {
-    const Part* before;  // In the series before.
-    const Part* other;   // In the other series to copy from.
+    const Part* before;  // The same label in the previous series.
+    const Part* other;   // The same label in the reference series.
     const char* text;    // The text of labels that haven't been written yet.
-    uint32_t elsewhere;  // A position, if it is in neither series and not new.
+    uint32_t elsewhere;  // A position, if the label is in neither series and not new.
     uint32_t size;
   };
   struct Point {
     uint64_t bits = 0;
     int64_t timestamp_ms = 0;
     uint32_t position = 0;
-    uint32_t size = 0;  // 0 means that there is none.
+    uint32_t size = 0;  // 0 means that there is no point.
   };
-  // Series number -> its parts.
+  // Returns the label parts of the series with this number.
   std::span<const Part> parts_of(uint32_t series) const;
   static const Part* find_near(std::span<const Part> parts, size_t index, size_t& hint, LabelId id);
 
@@ -73,7 +73,7 @@ class BatchWriter final : public RequestWriter {
   static constexpr size_t points_count = 256;
   static constexpr size_t head_bytes_max = 11;
 
-  // Makes the plans; returns the size of the labels' fields.
+  // Plans how to write each label, and returns the encoded size of all of them.
   size_t measure(std::span<const LabelId> labels);
   void look_up(LabelId label, Plan& plan);
   void find_in_reference(std::span<const LabelId> labels);
@@ -95,14 +95,14 @@ class BatchWriter final : public RequestWriter {
   SnappyWriter out_;
   std::vector<Place> places_;  // The index is the hash of the pair.
   std::vector<Point> points_;  // The index is the hash of the value.
-  std::vector<LabelId> held_;  // Every pair of the request, so that its number stays its own.
+  std::vector<LabelId> held_;  // Holds all pairs of the request, so that their ids aren't reused.
   std::vector<Part> parts_;    // The parts of all series in the request, one after another.
   size_t parts_count_ = 0;     // The number of valid elements.
   std::vector<uint32_t> series_ends_;
   // The first series of this request. The numbers continue from request to request.
   uint32_t first_series_ = 1;
-  uint32_t reference_ = no_series;  // The other series to copy from.
-  std::vector<LabelId> labels_;     // Room for those of the current series.
+  uint32_t reference_ = no_series;  // An earlier series to copy labels from.
+  std::vector<LabelId> labels_;     // A buffer for the current series' labels.
   std::vector<Plan> plans_;
   char head_[head_bytes_max] = {};
   uint32_t head_size_ = 0;

@@ -11,7 +11,7 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Most bytes of a sample with everything that may belong to it.
+// The maximum encoded size of a sample, with everything that may belong to it.
 constexpr size_t sample_bytes_max = 48;
 // Room for the tags and lengths in front of the references.
 constexpr size_t head_bytes_max = symbol_head_bytes_max;
@@ -20,7 +20,7 @@ size_t hash(uint64_t value, size_t places) {
   return static_cast<size_t>((value * 0x9e3779b97f4a7c15) >> 32) & (places - 1);
 }
 
-// At most, symbols included.
+// Returns an upper bound of the exemplar's encoded size, including its symbols.
 size_t size_of(const Exemplar& exemplar) {
   size_t size = 4 * head_bytes_max;
   for (const Label& label : exemplar.labels) {
@@ -37,7 +37,7 @@ size_t size_of(const Extras& extras) {
   return size;
 }
 
-// Writes the number of a symbol as runs have it.
+// Writes a symbol's number as a varint of two bytes, the form that runs use.
 void write_reference(char* out, uint32_t number) {
   out[0] = static_cast<char>(number | 0x80);
   out[1] = static_cast<char>(number >> 7);
@@ -90,7 +90,7 @@ void BatchWriter2::start(std::span<char> block) {
   write_symbol({});
 }
 
-// Begins a plain part unless there is one. The caller sees to it that there is room.
+// Begins a plain part unless one is open. The caller ensures that there is room.
 void BatchWriter2::open_part() {
   if (plain_part_ != nullptr) return;
   plain_part_ = out_;
@@ -128,7 +128,7 @@ bool BatchWriter2::make_symbol(std::string_view text, uint32_t& number) {
   return number != fresh || write_symbol(text);
 }
 
-// The same for a text that does not live as long as the request.
+// Finds or adds the symbol for a text that doesn't live as long as the request.
 bool BatchWriter2::make_kept_symbol(std::string_view text, uint32_t& number) {
   const uint32_t fresh = symbols_.size();
   number = symbols_.find_or_add(text);
@@ -154,14 +154,14 @@ bool BatchWriter2::place_pair(LabelId id, Place& place) {
   char text[10];
   char* end = protobuf::write_varint(text, name);
   end = protobuf::write_varint(end, value);
-  // Numbers of eight bytes together would take a request of gigabytes.
+  // Two symbol numbers could only exceed eight bytes in a request of gigabytes.
   ASSERT(end - text <= 8);
   place.size = static_cast<uint16_t>(end - text);
   std::memcpy(place.text, text, sizeof place.text);
   return true;
 }
 
-// There is no room: says how much there would have to be.
+// Refuses a series that doesn't fit, and notes in `bytes_wanted_` how much room it needs.
 bool BatchWriter2::refuse(const Series& series, size_t rest_size) {
   bytes_wanted_ = rest_size + 4 * head_bytes_max;
   for (const LabelId id : series.labels()) {
@@ -170,7 +170,7 @@ bool BatchWriter2::refuse(const Series& series, size_t rest_size) {
   return false;
 }
 
-// Null: there is no room.
+// Returns null if the request has no room for the label's symbols.
 inline const BatchWriter2::Place* BatchWriter2::find_place(LabelId id) {
   Place& place = places_[hash(id, places_count)];
   if (place.id != id || place.request != request_) {
@@ -188,7 +188,7 @@ bool BatchWriter2::collect_references(const Series& series) {
   for (size_t i = 0; i < labels.size(); ++i) {
     const LabelId id = labels[i];
     Place& last = last_[i];
-    // Half of the labels are those of the series before.
+    // About half of the labels are the same as in the previous series.
     if (last.id != id || last.request != request_) {
       const Place* place = find_place(id);
       if (place == nullptr) return false;
@@ -251,10 +251,10 @@ bool BatchWriter2::add(const Exemplar& exemplar, const Series& series, const Ext
   return write_series(series, rest_);
 }
 
-// These two return `references_end` or more if a run can't refer to the symbol.
+// Both overloads return `references_end` or more if a run can't refer to the symbol.
 inline uint32_t BatchWriter2::symbol_of(LabelId id, SeriesRun::Part part) {
   const bool is_name = part == SeriesRun::Part::name;
-  // The two parts of a pair never have the same index.
+  // A label's name and its value never get the same index in the table.
   RunSymbol& known = run_symbols_[hash(id, run_symbols_count) ^ (is_name ? 1 : 0)];
   if (known.id == id && known.request == request_) return known.number;
   const Label label = hold(id);
@@ -276,7 +276,7 @@ inline uint32_t BatchWriter2::symbol_of(const SeriesRun& run, const EncodedRun::
 
 bool BatchWriter2::add(const SeriesRun& run, const EncodedRun& encoded) {
   if (room() < encoded.bytes.size() + run.text_bytes + 2 * head_bytes_max) return false;
-  constexpr size_t ahead = 8;  // The table has left the processor's cache since the last request.
+  constexpr size_t ahead = 8;  // Prefetches: the table has left the CPU cache by now.
   for (size_t i = 0; i < encoded.gaps.size(); ++i) {
     if (i + ahead < encoded.gaps.size())
       __builtin_prefetch(&run_symbols_[hash(encoded.gaps[i + ahead].id, run_symbols_count)]);
@@ -299,7 +299,7 @@ bool BatchWriter2::write_rest(const Extras& extras, std::string& rest) {
     if (!write_exemplar(*exemplar, rest)) return false;
   }
   if (extras.metadata == nullptr) return true;
-  // The series of a family come together.
+  // The series of a family are adjacent, so the last encoded metadata usually still fits.
   if (extras.metadata != described_ && !describe(*extras.metadata)) return false;
   rest += description_;
   return true;

@@ -29,7 +29,7 @@ class BatchWriter2 final : public RequestWriter {
   bool add(const HistogramSample& sample, const Series& series, const Extras& extras) override;
   bool add(const Exemplar& exemplar, const Series& series, const Extras& extras) override;
   bool add(const SeriesRun& run, const EncodedRun& encoded) override;
-  // See encode_run().
+  // Implements encode_run() for protocol 2.0.
   static bool encode(const LabelPool& pool, SeriesRun& run, std::span<const Sample> samples,
                      EncodedRuns& runs);
   size_t flush() override;
@@ -37,10 +37,10 @@ class BatchWriter2 final : public RequestWriter {
   size_t bytes_wanted() const override { return bytes_wanted_; }
 
  private:
-  // The references of a pair, as they are written.
+  // The encoded symbol references of a label pair.
   struct Place {
     LabelId id = 0;
-    uint16_t request = 0;  // In which request it is known; the first is 1.
+    uint16_t request = 0;  // The request that the entry is valid for, from 1 on.
     uint16_t size = 0;
     char text[8] = {};
   };
@@ -55,7 +55,7 @@ class BatchWriter2 final : public RequestWriter {
 
   void forget();
   size_t room() const { return static_cast<size_t>(block_.data() + block_.size() - out_); }
-  // Each false: there is no room.
+  // Each of these functions returns false or null if the request has no room left.
   const Place* find_place(LabelId id);
   bool collect_references(const Series& series);
   bool place_pair(LabelId id, Place& place);
@@ -76,20 +76,20 @@ class BatchWriter2 final : public RequestWriter {
   std::span<char> block_;
   char* out_ = nullptr;
   char* plain_part_ = nullptr;  // The head of the open plain part.
-  uint32_t unpacked_ = 0;       // The size of what is before it, before compression.
+  uint32_t unpacked_ = 0;       // The uncompressed size of the earlier parts.
   SymbolTable symbols_;
-  // The index of these two is the hash of the pair.
+  // Both tables are indexed by the hash of the label pair.
   std::vector<Place> places_;
   std::vector<RunSymbol> run_symbols_;
   std::vector<Place> last_;  // The labels of the previous series.
   uint16_t request_ = 0;
-  std::vector<LabelId> held_;    // Every pair of the request: their texts are symbols.
-  std::vector<LabelId> labels_;  // Room for those of the current series.
+  std::vector<LabelId> held_;    // All label pairs that the request's symbols point into.
+  std::vector<LabelId> labels_;  // A buffer for the labels of the current series.
   std::vector<char> references_;
   size_t references_size_ = 0;
   std::string rest_;
   const FamilyMetadata* described_ = nullptr;
-  std::string description_;  // Its field `metadata`, as this request says it.
+  std::string description_;  // The encoded field `metadata` of `described_`.
   size_t bytes_wanted_ = 0;
 };
 

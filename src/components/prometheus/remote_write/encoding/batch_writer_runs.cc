@@ -1,4 +1,4 @@
-// Runs of series that come again: they are written by their plan, with other values.
+// Writes recurring runs of series by following their stored plan, with new values.
 #include <algorithm>
 #include <bit>
 
@@ -10,12 +10,12 @@ namespace alloy::prometheus::remote_write {
 namespace {
 
 constexpr uint32_t value_bytes = sizeof(double);
-// The most that one move adds to the compressed form, and how far it may write beyond that.
+// The maximum bytes that one move adds to the output, including what it writes past its end.
 constexpr size_t move_bytes_max = 16;
 // The most that a label takes besides its text: the tag of a literal, and its length.
 constexpr size_t label_head_bytes_max = 5;
 
-// All of one time, which is as long as plans expect it.
+// Tells whether all samples have the same timestamp, of the encoded size that plans expect.
 bool have_one_time(std::span<const Sample> samples) {
   const int64_t time = samples.front().timestamp_ms;
   return point_size(time) == usual_point_size &&
@@ -30,8 +30,8 @@ uint32_t take_word(const char*& at) {
   return word;
 }
 
-// Makes the moves of a plan, as elements of a snappy block. A copy stays open until something else
-// follows, because it often goes on through the value.
+// Turns the moves of a plan into elements of a snappy block. A copy stays open until something else
+// follows, because it often extends into the value.
 class RunEncoder {
  public:
   RunEncoder(const LabelPool& pool, const SeriesRun& run, std::span<const Sample> samples,
@@ -57,7 +57,7 @@ class RunEncoder {
       } else if (move.is_value()) {
         const bool is_near = move.kind != Move::value;
         at -= is_near ? sizeof move.number : 0;
-        // At least its time follows.
+        // A value is always followed by another move, at least that of its timestamp.
         write_value(is_near ? move.kind - Move::near_value : move.number, Move::read(at));
       } else if (move.kind == Move::short_label) {
         at -= sizeof move.number;
@@ -73,8 +73,8 @@ class RunEncoder {
   }
 
  private:
-  // An element copies up to 64 bytes. Four of them are written whether they are needed or not,
-  // which takes less time than to ask.
+  // A snappy element copies up to 64 bytes. Four elements are always written, because that is
+  // faster than checking how many are needed.
   [[gnu::always_inline]] void close_copy() {
     if (copy_size_ == 0) return;
     constexpr uint32_t size_max = SnappyWriter::copy_size_max;
@@ -94,7 +94,7 @@ class RunEncoder {
     copy_size_ = 0;
   }
 
-  // The copies on both sides take the bytes that are as in the series which they come from.
+  // The copies before and after a value take over the bytes that equal those of their source.
   [[gnu::always_inline]] void write_value(size_t source, Move next) {
     const auto bits = std::bit_cast<uint64_t>(samples_[series_].value);
     const uint64_t difference =
@@ -114,9 +114,9 @@ class RunEncoder {
     ++series_;
   }
 
-  // The request knows whether it has the label already.
+  // Leaves a gap for a label, since only the request knows whether it has the label already.
   [[gnu::always_inline]] void leave_gap(LabelId id, uint32_t size) {
-    // Now is the time to fetch it: later, others would wait for the request's lock meanwhile.
+    // Fetching the label later would stall other threads that wait for the request's lock.
     pool_.prefetch(id, size);
     close_copy();
     *gap_++ = {.offset = static_cast<uint32_t>(out_ - begin_),
@@ -155,16 +155,16 @@ class RunEncoder {
   }
 
   const LabelPool& pool_;
-  const std::span<const Sample> samples_;  // The caller's.
+  const std::span<const Sample> samples_;  // The caller owns the samples.
   EncodedRuns& runs_;
   char* const begin_;
   char* out_ = begin_;
   EncodedRun::Gap* gap_;
   const uint32_t begin_position_;
-  uint32_t position_ = begin_position_;  // Before compression, and behind the open copy.
+  uint32_t position_ = begin_position_;  // The uncompressed offset after the open copy.
   uint32_t copy_distance_ = 0;
   uint32_t copy_size_ = 0;
-  size_t series_ = 0;  // The index of the current one.
+  size_t series_ = 0;  // The index of the current series.
 };
 
 }  // namespace

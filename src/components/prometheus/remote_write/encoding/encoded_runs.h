@@ -17,7 +17,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-// Knows where in a run a value was last.
+// Remembers the last position of each sample value within a run.
 class ValuePlaces {
  public:
   // Forgets all values; returns the position of the run's first byte.
@@ -55,15 +55,15 @@ class ValuePlaces {
 };
 
 struct EncodedRun {
-  // Something that the request adds.
+  // A place in the encoded run where the request inserts a label or a symbol's number.
   struct Gap {
-    uint32_t offset = 0;    // In the bytes.
-    uint32_t position = 0;  // The same before compression; only for protocol 1.0.
+    uint32_t offset = 0;    // The position in `bytes`.
+    uint32_t position = 0;  // The uncompressed position; only for protocol 1.0.
     uint32_t id = 0;        // The label pair, or the index of the family.
     SeriesRun::Part part = SeriesRun::Part::name;  // Only for protocol 2.0.
   };
 
-  std::span<char> bytes;  // Empty: it couldn't be encoded.
+  std::span<char> bytes;  // It is empty if the run couldn't be encoded.
   std::span<const Gap> gaps;
   size_t samples = 0;
   uint32_t unpacked = 0;  // The size before compression.
@@ -100,9 +100,9 @@ class EncodedRuns {
     runs_.push_back({.bytes_begin = used_, .gaps_begin = gaps_used_});
     return bytes_.data() + used_;
   }
-  // The place for its gaps.
+  // Returns where to write the gaps of the current run.
   Gap* gaps() { return gaps_.data() + gaps_used_; }
-  // `rest` is the run without bytes and gaps.
+  // Completes the current run. `rest` supplies all members except the bytes and gaps.
   void end_run(const char* end, const Gap* gaps_end, const EncodedRun& rest) {
     Run& run = runs_.back();
     run.bytes_size = static_cast<size_t>(end - bytes_.data()) - run.bytes_begin;
@@ -111,11 +111,11 @@ class EncodedRuns {
     used_ += run.bytes_size;
     gaps_used_ += run.gaps_size;
   }
-  // The next run has no encoded form.
+  // Adds a placeholder for a run that has no encoded form.
   void add_unencoded() { runs_.emplace_back(); }
 
   ValuePlaces& values() { return values_; }
-  // For a pool of them.
+  // BufferPool measures its buffers with these two functions.
   friend size_t used_bytes(const EncodedRuns& runs) { return runs.used_; }
   friend size_t held_bytes(const EncodedRuns& runs) {
     return runs.bytes_.capacity() + runs.gaps_.capacity() * sizeof(Gap);
@@ -138,24 +138,24 @@ class EncodedRuns {
   ValuePlaces values_;
 };
 
-// What both protocols write between pieces of runs, in snappy's format.
+// The following helpers write snappy elements between pieces of runs, for both protocols.
 
-// Pieces are copied in steps of so many bytes, which may read and write beyond their end.
+// Copies a piece in steps of `step` bytes, so it may read and write past the piece's end.
 template <size_t step>
 char* copy_piece(char* out, const char* piece, size_t size) {
   for (size_t done = 0; done < size; done += step) std::memcpy(out + done, piece + done, step);
   return out + size;
 }
 
-// At most 60 bytes.
+// Writes a snappy literal of at most 60 bytes.
 inline char* write_literal(char* out, const void* bytes, size_t size) {
   *out++ = static_cast<char>((size - 1) << 2);
   std::memcpy(out, bytes, size);
   return out + size;
 }
 
-// Writes the part of a value that no copy next to it contains. An equal value is so far before it,
-// or 0.
+// Writes the bytes of a value that no adjacent copy covers. `distance` says how far back an equal
+// value is, or is 0.
 inline char* write_value_part(char* out, uint64_t part, size_t size, uint32_t distance) {
   if (distance != 0 && size >= 4 && distance < 2048) {
     *out++ = static_cast<char>(1 | (size - 4) << 2 | (distance >> 8) << 5);
@@ -172,7 +172,7 @@ inline char* write_value_part(char* out, uint64_t part, size_t size, uint32_t di
   return out + size;
 }
 
-// Makes the copy whose tag this is longer by up to `bytes`; returns by how many.
+// Extends the snappy copy at `tag` by up to `bytes`. Returns the number of bytes added.
 inline size_t prolong_copy(char* tag, size_t bytes) {
   constexpr size_t size_max = 64;
   const size_t size = (static_cast<uint8_t>(*tag) >> 2) + size_t{1};

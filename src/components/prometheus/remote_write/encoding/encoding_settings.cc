@@ -7,7 +7,7 @@
 namespace alloy::prometheus::remote_write {
 
 uint64_t EncodingSettings::hash() const {
-  // Lengths in front keep neighbours from running into each other.
+  // Each part is prefixed with its length, so that different settings can't give the same text.
   std::string text(protocol == Protocol::v2 ? wire::write_request_v2 : wire::write_request_v1);
   text += '\n';
   const auto add = [&](std::string_view part) {

@@ -17,7 +17,7 @@ namespace alloy::prometheus::remote_write {
 
 // Determines the tenant of a series.
 struct TenantSettings {
-  std::string label;     // Its value is the tenant.
+  std::string label;     // The label whose value is the tenant.
   std::string fallback;  // The tenant of series without the label; empty means none.
   bool keep_label = false;
 };
@@ -25,19 +25,19 @@ struct TenantSettings {
 struct EncodingSettings {
   Protocol protocol = Protocol::v1;
   std::map<std::string, std::string> external_labels;
-  RelabelRulesPointer relabel_rules;  // Null or empty: none.
+  RelabelRulesPointer relabel_rules;  // Null or empty means no relabelling.
   bool send_exemplars = true;
   bool send_native_histograms = false;
-  // These two are only set for protocol 1.0, since 2.0 always has both.
+  // The next two flags are only set for protocol 1.0, since 2.0 always sends both.
   bool send_custom_buckets = false;
   bool send_metadata = false;
-  std::optional<TenantSettings> tenants;  // Empty: all series are of one.
+  std::optional<TenantSettings> tenants;  // If unset, all series have the same tenant.
   ReplicaLabels replicas = {};
-  size_t samples_max = 2000;         // A request takes no more samples, exemplars and histograms.
+  size_t samples_max = 2000;         // The limit per request, with exemplars and histograms.
   Duration batch_deadline = 5s;      // A request that is not full is sent after this time.
-  bool keeps_senders_apart = false;  // See SenderTurns. It doesn't count for hash().
+  bool keeps_senders_apart = false;  // See SenderTurns. hash() ignores this flag.
 
-  // The same number for equal settings, also in the next run of the program.
+  // Returns a hash of the settings that stays the same across restarts.
   uint64_t hash() const;
 };
 

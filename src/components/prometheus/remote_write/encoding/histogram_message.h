@@ -1,4 +1,4 @@
-// Native histograms as remote write spells them; 1.0 and 2.0 share the message.
+// Encodes native histograms for remote write; 1.0 and 2.0 share the message.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace alloy::prometheus::remote_write {
 // The content of a prometheus.Histogram message.
 std::string histogram_message(const NativeHistogram& histogram, int64_t timestamp_ms);
 
-// Adds when the histogram started to count, as only protocol 2.0 knows it.
+// Adds the histogram's start time, which only protocol 2.0 has.
 void append_histogram_created(std::string& message, int64_t created_ms);
 
 }  // namespace alloy::prometheus::remote_write

@@ -9,7 +9,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-constexpr char timeseries_1_tag = 0x0a;  // That of the TimeSeries around it.
+constexpr char timeseries_1_tag = 0x0a;  // The tag of the enclosing TimeSeries.
 constexpr uint32_t point_value_offset = 3;
 constexpr uint32_t point_time_offset = 11;
 constexpr uint32_t point_size_max = 22;

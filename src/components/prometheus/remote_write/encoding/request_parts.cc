@@ -18,7 +18,7 @@ struct RequestPart {
   std::string_view bytes;
 };
 
-// Takes the first part off; empty: what is left isn't one.
+// Removes and returns the first part, or nothing if the remaining bytes aren't a valid part.
 std::optional<RequestPart> take_part(std::string_view& parts) {
   uint32_t size = 0;
   if (parts.size() < part_head_bytes) return std::nullopt;
@@ -33,7 +33,7 @@ std::optional<RequestPart> take_part(std::string_view& parts) {
   return part;
 }
 
-// Writes the elements that the text becomes; returns their end.
+// Compresses the text into snappy elements, and returns their end.
 char* compress_part(std::string_view text, char* out) {
   constexpr size_t short_literal_size_max = 60;
   if (text.empty()) return out;
@@ -42,7 +42,7 @@ char* compress_part(std::string_view text, char* out) {
     std::memcpy(out, text.data(), text.size());
     return out + text.size();
   }
-  // The library puts a length in front. It goes where other bytes are, which come back.
+  // Snappy writes a length in front, so the bytes that it overwrites are saved and restored.
   const size_t length_bytes = protobuf::varint_size(text.size());
   char before[SnappyWriter::preamble_bytes];
   char* const begin = out - length_bytes;
@@ -71,7 +71,7 @@ std::string_view join_parts(std::span<const char> parts, uint32_t unpacked, std:
     if (is_plain) plain_bytes += part->bytes.size();
     bytes_max += is_plain ? snappy::MaxCompressedLength(part->bytes.size()) : part->bytes.size();
   }
-  // The space stays as large as it is: enlarging it again would fill it with zeros each time.
+  // The buffer never shrinks, because enlarging it again would fill it with zeros each time.
   if (scratch.size() < plain_bytes + bytes_max) scratch.resize(plain_bytes + bytes_max);
   const std::span<char> block = std::span(scratch).subspan(plain_bytes);
   char* out = block.data() + SnappyWriter::preamble_bytes;

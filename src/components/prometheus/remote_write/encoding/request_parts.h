@@ -1,5 +1,5 @@
-// Makes the compressed request of an open one of protocol 2.0, whose parts are plain or compressed
-// already (see PartKind).
+// Compresses an open request of protocol 2.0, whose parts are plain or compressed already (see
+// PartKind).
 #pragma once
 
 #include <cstdint>

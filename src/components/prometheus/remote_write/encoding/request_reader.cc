@@ -12,14 +12,14 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// The items in a series.
+// The counts and the time range of the samples, exemplars and histograms in a series.
 struct Items {
   queue::Counts counts = {};
   int64_t time_min_ms = INT64_MAX;
   int64_t time_max_ms = INT64_MIN;
 };
 
-// The series' field of each kind, and the field of its timestamp.
+// The protobuf field numbers of one kind of item in a series, and of the item's timestamp.
 struct Kind {
   uint64_t field;
   uint64_t timestamp_field;
@@ -64,7 +64,7 @@ std::optional<std::string> unpack(std::string_view compressed) {
 }
 
 bool unpack_into(std::string_view compressed, std::string& request) {
-  // Packed, 64 bytes take three at least: who claims more is damaged, and may claim gigabytes.
+  // Snappy needs at least 3 bytes per 64. A damaged header may claim more, even gigabytes.
   constexpr size_t ratio_max = 22;
   size_t size = 0;
   return snappy::GetUncompressedLength(compressed.data(), compressed.size(), &size) &&
@@ -84,7 +84,7 @@ std::optional<queue::Counts> count_items(std::string_view compressed, Protocol p
       if (!items) return std::nullopt;
       counts = counts + items->counts;
     } else if (protocol == Protocol::v1 && fields.field() != metadata_1_field) {
-      return std::nullopt;  // We write nothing else.
+      return std::nullopt;  // Our own requests have no other fields.
     }
   }
   if (fields.is_broken()) return std::nullopt;

@@ -22,18 +22,18 @@ inline constexpr size_t histograms_count = 2;
 // The values of queue::RecordInfo::format.
 inline constexpr uint32_t format_v1 = 0;
 inline constexpr uint32_t format_v2 = 2;
-inline constexpr uint32_t format_has_tenant = 0x100;  // Besides: the request is in an envelope.
+inline constexpr uint32_t format_has_tenant = 0x100;  // This flag marks a request in an envelope.
 Protocol protocol_of(const queue::RecordInfo& info);
 
 // A record is a request, with its tenant in front where there are several.
 using outgoing::Envelope;
 Envelope open_envelope(std::string_view payload, const queue::RecordInfo& info);
-// Another request for the same tenant.
+// Replaces the request in a record, and keeps its tenant.
 void replace_request(queue::Record& record, std::string_view request);
 
-// A compressed request as the message that it is; empty if it is damaged.
+// Decompresses a request. Returns nothing if it is damaged.
 std::optional<std::string> unpack(std::string_view compressed);
-// The same into memory that is used again; false if it is damaged.
+// Decompresses a request into a reused buffer. Returns false if it is damaged.
 bool unpack_into(std::string_view compressed, std::string& request);
 
 // Counts the items in a compressed request. Returns nothing if it is damaged.
@@ -45,7 +45,7 @@ struct FilteredRequest {
   queue::Counts dropped = {};  // Counts the removed items.
 };
 
-// The request without what is older than `time_min_ms`; empty if it is damaged.
+// Returns the request without items older than `time_min_ms`, or nothing if it is damaged.
 std::optional<FilteredRequest> drop_older(std::string_view compressed,
                                           const queue::RecordInfo& info, int64_t time_min_ms);
 

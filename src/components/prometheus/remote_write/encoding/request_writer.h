@@ -16,13 +16,13 @@ namespace alloy::prometheus::remote_write {
 
 using Protocol = wire::RemoteWriteProtocol;
 
-// A request of protocol 1.0 has its series in the field 1, and the metadata of families in this.
+// The field number of the families' metadata in a 1.0 request, whose series are in field 1.
 inline constexpr uint32_t metadata_1_field = 3;
 
 // Additional data for a sample or histogram in protocol 2.0. Protocol 1.0 doesn't have it.
 struct Extras {
-  int64_t created_ms = 0;                    // 0: not known.
-  const FamilyMetadata* metadata = nullptr;  // Null: none is known.
+  int64_t created_ms = 0;                    // The start time; 0 if it is unknown.
+  const FamilyMetadata* metadata = nullptr;  // It is null if the metadata is unknown.
   std::span<const Exemplar* const> exemplars;
 };
 
@@ -33,14 +33,14 @@ class RequestWriter {
   // Begins a request in this block.
   virtual void start(std::span<char> block) = 0;
 
-  // Each adds one TimeSeries; false (and no series written): the block has no room for it. Items
-  // name the series that they had before relabelling; `series` is the one to write.
+  // Each overload adds one TimeSeries, or returns false and writes none if the block is full. Items
+  // name their series from before relabelling; `series` is the one to write.
   virtual bool add(const Sample& sample, const Series& series, const Extras& extras) = 0;
   virtual bool add(const HistogramSample& sample, const Series& series, const Extras& extras) = 0;
   virtual bool add(const Exemplar& exemplar, const Series& series, const Extras& extras) = 0;
 
-  // Adds all samples of a run that encode_run() has encoded. False, and nothing is written: they
-  // have to be added one by one.
+  // Adds all samples of a run that encode_run() has encoded. If it returns false, nothing was
+  // written, and the samples have to be added one by one.
   virtual bool add(const SeriesRun& run, const EncodedRun& encoded) = 0;
 
   // Adds the metadata of a family if the block has room. Protocol 2.0 has it in each series.
@@ -54,18 +54,18 @@ class RequestWriter {
   virtual size_t bytes_wanted() const = 0;
 };
 
-// Encodes samples of the run's series for any request of this protocol, and packs the run before if
-// it has come for the second time. False: they have to be added one by one. Needs no lock but the
-// source's.
+// Encodes the samples of a run for any request of this protocol. A run that comes for the second
+// time is packed first. Returns false if the samples have to be added one by one. Only the source's
+// lock is needed.
 bool encode_run(Protocol protocol, LabelPool& pool, SeriesRun& run, std::span<const Sample> samples,
                 EncodedRuns& runs);
 
-// Makes the compressed request of a block of which `used` bytes are in use (as flush() said) and
-// `unpacked` bytes were written. It is a part of the block or in `scratch`.
+// Returns the compressed request, which lies in the block or in `scratch`. `used` is the result of
+// flush(), and `unpacked` the uncompressed size.
 std::string_view finish_request(Protocol protocol, std::span<char> block, size_t used,
                                 uint32_t unpacked, std::string& scratch);
 
-// Holds references to labels of this pool, each for as long as a request lasts.
+// The writer holds references to labels of this pool for as long as a request is open.
 std::unique_ptr<RequestWriter> make_request_writer(Protocol protocol, LabelPool& pool);
 
 }  // namespace alloy::prometheus::remote_write

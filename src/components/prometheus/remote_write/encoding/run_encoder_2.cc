@@ -1,4 +1,4 @@
-// Known runs of series for requests of protocol 2.0: copies of their packed form with new values.
+// Encodes known runs of series for protocol 2.0 by copying their packed form with new values.
 #include <algorithm>
 #include <bit>
 
@@ -13,17 +13,17 @@ namespace {
 constexpr size_t long_copy_bytes = 3;
 constexpr size_t step_copy_bytes = 16;
 constexpr size_t usual_pair_bytes = 40;
-// Most bytes that a sample adds to its step: two literals, for a time of its own and for the value.
+// A sample adds at most two literals to its step: one for its own time, and one for its value.
 constexpr size_t sample_literal_bytes_max = 2 * (1 + sizeof(double));
 
 void write_time(char* out, int64_t timestamp_ms) {
   protobuf::write_varint(out, static_cast<uint64_t>(timestamp_ms));
 }
 
-// The copy that ends here contains the time of another series: lets it end before that, and writes
-// this time instead.
+// Shortens the preceding snappy copy, which ends with the timestamp of another series, and writes
+// this timestamp instead.
 char* replace_time(char* out, int64_t timestamp_ms) {
-  constexpr size_t field_size = usual_time_bytes + 1;  // With the tag of the value.
+  constexpr size_t field_size = usual_time_bytes + 1;  // The timestamp and the value's tag.
   char* const tag = out - long_copy_bytes;
   const size_t size = (static_cast<uint8_t>(*tag) >> 2) + size_t{1};
   if (size == field_size) {
@@ -52,7 +52,7 @@ void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const 
   const char* element = run.elements.data();
   const SeriesRun::Reference* reference = run.references.data();
   const auto bits_of = [&](size_t i) { return std::bit_cast<uint64_t>(samples[i].value); };
-  size_t back = 0;  // The first copy of the step begins so much earlier, in the value.
+  size_t back = 0;  // How many bytes of the previous value the step's first copy covers.
   for (size_t i = 0;; ++i) {
     const SeriesRun::Step& step = run.steps[i];
     char* const step_begin = out;
@@ -64,7 +64,7 @@ void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const 
       if (reference->part == SeriesRun::Part::time) {
         write_time(place, samples[i].timestamp_ms);
       } else {
-        // Now is the time to fetch it: later, others would wait for the request's lock meanwhile.
+        // Fetching the label later would stall other threads that wait for the request's lock.
         if (reference->part == SeriesRun::Part::value)
           pool.prefetch(reference->id, usual_pair_bytes);
         *gap++ = {.offset = static_cast<uint32_t>(place - begin),
@@ -79,7 +79,7 @@ void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const 
     time_min_ms = std::min(time_min_ms, time_ms);
     time_max_ms = std::max(time_max_ms, time_ms);
     const uint64_t bits = bits_of(i);
-    size_t front = 0;  // The bytes of the value that the last copy of the step goes on with.
+    size_t front = 0;  // How many leading bytes of the value the step's last copy covers.
     if (step.last_copy != 0) {
       const size_t source = i - step.last_copy;
       if (samples[source].timestamp_ms == time_ms) [[likely]] {

@@ -8,8 +8,8 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Tokens below are bytes; then come two for each symbol, those of the time, and the bytes of
-// values, which are equal to none.
+// Tokens below 0x100 are plain bytes. The higher ranges hold two tokens per symbol, the tokens of
+// the timestamp, and those of values, which never equal another token.
 constexpr uint32_t symbol_tokens = 0x100;
 constexpr uint32_t time_tokens = 0x4000'0000;
 constexpr uint32_t value_tokens = 0x8000'0000;
@@ -22,11 +22,11 @@ constexpr uint32_t short_copy_size_min = 4;
 constexpr uint32_t short_copy_size_max = 11;
 constexpr uint32_t short_copy_distance_end = 2048;
 constexpr uint32_t short_copy_cost = 2;
-// A copy in front of a value goes on into it, as its first bytes are often zero.
+// A copy before a value is expected to cover this many of its bytes, which are often zero.
 constexpr uint32_t value_bytes_saved = 3;
 constexpr size_t sources_max = 8;
 
-// The number of bytes that can't be separated from this one.
+// Returns the size of the unit that starts with this token and must not be split.
 uint32_t size_of_token(uint32_t token) {
   if (token < symbol_tokens || token >= value_tokens) return 1;
   return token >= time_tokens ? time_size : static_cast<uint32_t>(reference_bytes);
@@ -38,8 +38,8 @@ bool is_inner(uint32_t token) {
   return token >= time_tokens ? token != time_tokens : (token - symbol_tokens) % 2 == 1;
 }
 
-// How many series before the last one has its mark `distance` bytes before the last mark? 0: none,
-// or too far away.
+// Returns how many series back the mark lies that is `distance` bytes before the last mark. Returns
+// 0 if there is none, or it is too far away.
 uint8_t series_between(const std::vector<size_t>& marks, size_t distance, size_t first) {
   const size_t mark = marks.back() - distance;
   const auto found = std::ranges::lower_bound(marks, mark);
@@ -87,7 +87,7 @@ void RunPacker::note_last_series(Pair& pair) {
   pair.last_series = series_;
 }
 
-// Adds all of a TimeSeries up to its value.
+// Adds the tokens of a TimeSeries up to its sample value.
 void RunPacker::add_series(const Series& series, size_t description_size) {
   const auto labels = series.labels().unpack(labels_);
   const size_t size = labels.size() * 2 * reference_bytes;
@@ -147,8 +147,8 @@ void RunPacker::add_source(uint32_t series) {
   }
 }
 
-// Finds series that have much in common with the current one: the one before, the one that is
-// furthest back and has one of its pairs, the one behind that of the last time.
+// Finds series to copy from: the previous one, the earliest one that shares a label pair with the
+// current one, and the successor of the series that was found last time.
 void RunPacker::find_sources() {
   sources_.clear();
   if (series_ == 0) return;
@@ -157,7 +157,7 @@ void RunPacker::find_sources() {
   if (is_found) add_source(oldest_);
   if (before_oldest_ != 0) add_source(before_oldest_);
   if (is_found) add_source(newest_);
-  // That of the next series is probably the next one.
+  // The best source for the next series is probably the successor of the current source.
   before_oldest_ = is_found ? oldest_ + 1 : before_oldest_ == 0 ? 0 : before_oldest_ + 1;
 }
 
@@ -167,7 +167,7 @@ uint32_t RunPacker::cut(size_t begin, uint32_t size, size_t end) const {
   return size;
 }
 
-// The longest copy saves most. The short form is for the first `short_copy_size_max` bytes of one.
+// The longest copy saves most. The short form covers at most `short_copy_size_max` bytes.
 RunPacker::Choice RunPacker::choose_copy(size_t token, size_t begin, size_t end) {
   const Source* longest = &sources_.front();
   const Source* nearest = &sources_.front();
@@ -182,7 +182,7 @@ RunPacker::Choice RunPacker::choose_copy(size_t token, size_t begin, size_t end)
   if (const uint32_t size = cut(token, std::min(longest->equal, copy_size_max), end); size != 0) {
     best = {copy_cost + choices_[token + size - begin].cost, longest->distance, size, false};
   }
-  // The first and the last copy of a step may grow, which these can't.
+  // A step's first and last copy must be able to grow, so they can't use the short form.
   if (token == begin || nearest->distance >= short_copy_distance_end) return best;
   const uint32_t size = cut(token, std::min(nearest->equal, short_copy_size_max), end);
   if (size < short_copy_size_min || token + size == end) return best;
@@ -209,7 +209,7 @@ void RunPacker::choose(size_t begin, size_t end) {
     Choice literal{.size = size_of_token(tokens_[token])};
     literal.cost = literal.size + choices_in_literal_[token + literal.size - begin].cost;
     choices_in_literal_[token - begin] = copy.cost <= literal.cost ? copy : literal;
-    ++literal.cost;  // Its tag.
+    ++literal.cost;  // A new literal also needs a tag byte.
     choices_[token - begin] = copy.cost <= literal.cost ? copy : literal;
   }
 }
@@ -251,7 +251,7 @@ void RunPacker::write_literal(size_t begin, size_t end, size_t step_begin) {
   }
 }
 
-// Writes what is between two values; false: it is too large.
+// Writes the tokens between two sample values. Returns false if they are too large.
 bool RunPacker::write_step(size_t begin, size_t end) {
   const size_t step_begin = run_->elements.size();
   const size_t references_begin = run_->references.size();
@@ -307,7 +307,7 @@ bool RunPacker::pack(SeriesRun& run, std::span<const Sample> samples) {
     values_.push_back(tokens_.size());
     find_sources();
     if (!write_step(begins_.back(), tokens_.size())) return false;
-    // Whoever copies a time has to know whose it is.
+    // A step that copies a timestamp must know which series it is copied from.
     if (ends_in_copy_ && run.steps.back().last_copy == 0) return false;
     for (size_t i = 0; i < sizeof sample.value; ++i) {
       tokens_.push_back(value_tokens + static_cast<Token>(tokens_.size()));

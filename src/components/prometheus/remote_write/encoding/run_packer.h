@@ -1,7 +1,7 @@
 // Finds a small form of a run of series for requests of protocol 2.0.
 //
-// A run is packed once and copied for as long as its source lives. So this weighs the ways to write
-// each byte against each other, where a compressor takes the first that it finds.
+// A run is packed once and copied for as long as its source lives. So the packer compares the ways
+// to encode each byte, where a compressor takes the first match that it finds.
 #pragma once
 
 #include <cstdint>
@@ -14,28 +14,28 @@
 
 namespace alloy::prometheus::remote_write {
 
-// Numbers of symbols take two bytes in runs, small ones too, so that everything keeps its place.
+// In runs, even small symbol numbers take two bytes, so that all offsets stay fixed.
 inline constexpr size_t reference_bytes = 2;
 inline constexpr uint32_t references_end = 1 << 14;
 
-// For one run.
+// An instance packs a single run.
 class RunPacker {
  public:
   explicit RunPacker(const LabelPool& pool) : pool_(pool) {}
 
-  // Makes the steps and references of the run, which has none. False: it can't be packed.
+  // Fills in the run's steps and references, which must be empty. Returns false on failure.
   bool pack(SeriesRun& run, std::span<const Sample> samples);
 
  private:
-  // Stands for a byte before compression. Equal tokens are equal bytes, even where only the request
-  // knows which.
+  // A token stands for one uncompressed byte. Equal tokens mean equal bytes, even if the actual
+  // byte is only known once the run joins a request.
   using Token = uint32_t;
   struct Symbol {
     SeriesRun::Part part = SeriesRun::Part::name;
     uint32_t id = 0;
   };
   struct Pair {
-    uint32_t name = 0;  // The numbers of symbols.
+    uint32_t name = 0;  // Both members are symbol numbers.
     uint32_t value = 0;
     uint32_t last_series = 0;
   };
@@ -43,15 +43,15 @@ class RunPacker {
     LabelId id = 0;
     Pair* pair = nullptr;
   };
-  // Bytes to copy from: so far before, of which so many are equal from the current token on.
+  // A place to copy from: its distance, and how many bytes match from the current token on.
   struct Source {
     uint32_t distance = 0;
     uint32_t equal = 0;
   };
-  // The best way to go on from a token.
+  // The cheapest way to encode the tokens from one position on.
   struct Choice {
-    uint32_t cost = 0;      // The size of all that follows.
-    uint32_t distance = 0;  // 0: as a literal.
+    uint32_t cost = 0;      // The encoded size of all remaining tokens.
+    uint32_t distance = 0;  // The distance of the copy; 0 means a literal.
     uint32_t size = 0;
     bool is_short = false;  // The copy takes two bytes.
   };
@@ -74,22 +74,22 @@ class RunPacker {
   const LabelPool& pool_;
   SeriesRun* run_ = nullptr;
   std::vector<Token> tokens_;
-  std::vector<LabelId> labels_;  // Room for those of the current series.
+  std::vector<LabelId> labels_;  // A buffer for the labels of the current series.
   std::vector<Symbol> symbols_;
-  std::unordered_map<std::string_view, uint32_t> names_;  // The numbers of symbols.
+  std::unordered_map<std::string_view, uint32_t> names_;  // The symbol number of each name.
   std::unordered_map<LabelId, Pair> pairs_;
-  std::vector<KnownPair> last_pairs_;  // Those of the last series.
+  std::vector<KnownPair> last_pairs_;  // The label pairs of the previous series.
   std::vector<size_t> begins_;         // Where each step begins, in tokens.
   std::vector<size_t> values_;         // Where each value begins.
-  uint32_t series_ = 0;                // The number of the current one.
-  uint32_t oldest_ = 0;                // The series that had one of its pairs and is furthest back.
+  uint32_t series_ = 0;                // The index of the current series.
+  uint32_t oldest_ = 0;  // The earliest series that shares a label pair with the current one.
   uint32_t newest_ = 0;
-  uint32_t before_oldest_ = 0;  // `oldest_` of the series before.
+  uint32_t before_oldest_ = 0;  // One more than `oldest_` of the previous series.
   std::vector<Source> sources_;
-  // The index is that of the token in the step.
+  // Both lists are indexed by the position of the token in the step.
   std::vector<Choice> choices_;
   std::vector<Choice> choices_in_literal_;
-  bool ends_in_copy_ = false;  // The last step does.
+  bool ends_in_copy_ = false;  // Whether the last step ends with a copy.
 };
 
 }  // namespace alloy::prometheus::remote_write

@@ -12,8 +12,8 @@ namespace {
 // A part of a series that is copied as a whole or not at all.
 struct RunPart {
   uint64_t content = 0;   // Equal numbers stand for equal bytes. The lowest byte is a kind of move.
-  uint32_t position = 0;  // In the run, before compression.
-  uint16_t number = 0;    // That of its move; for a value, the index of its series.
+  uint32_t position = 0;  // The uncompressed offset in the run.
+  uint16_t number = 0;    // The `number` of its move; for a value, the index of its series.
 
   uint8_t kind() const { return static_cast<uint8_t>(content); }
 };
@@ -23,7 +23,7 @@ class RunPlanner {
  public:
   RunPlanner(const LabelPool& pool, SeriesRun& run) : pool_(pool), run_(run) {}
 
-  // False: the series is too large.
+  // Returns false if the series is too large.
   bool add(const Series& series);
   void finish();
 
@@ -45,13 +45,13 @@ class RunPlanner {
   const LabelPool& pool_;
   SeriesRun& run_;
   std::vector<RunPart> parts_;
-  size_t planned_ = 0;     // The parts before this one have their moves.
-  uint32_t position_ = 0;  // Behind the last part.
-  size_t series_ = 0;      // The index of the current one.
+  size_t planned_ = 0;     // The number of parts that have their moves already.
+  uint32_t position_ = 0;  // The offset after the last part.
+  size_t series_ = 0;      // The index of the current series.
   std::vector<LabelId> labels_;
-  // Where each content was last, plus one. The index is its hash.
+  // The last position of each part's content, plus one, indexed by the content's hash.
   std::array<uint32_t, 4096> last_places_ = {};
-  // Distances in parts: those worth trying for the new parts, and those that the last ones took.
+  // Copy distances, counted in parts: the candidates for new parts, and those used last.
   std::vector<size_t> distances_;
   std::vector<size_t> taken_;
 };
@@ -88,8 +88,8 @@ void RunPlanner::write_new(const RunPart& part) {
   run_.text_bytes += part.number;
 }
 
-// The place where a rare label was last is a series that has much in common with this one. And
-// series that repeat others do so in their order, so the distances of the last one are tried first.
+// The last series with a rare label probably has much in common with the current one. Series also
+// repeat others in order, so the copy distances of the previous series are tried first.
 void RunPlanner::find_distances() {
   constexpr size_t distances_max = 12;
   distances_.clear();
@@ -106,7 +106,7 @@ void RunPlanner::find_distances() {
   }
 }
 
-// Returns how many parts from this one on can be copied from so many parts before.
+// Returns how many parts from `part` on equal those that lie `distance` parts earlier.
 size_t RunPlanner::count_equal(size_t part, size_t distance) const {
   if (distance > part || parts_[part].position - parts_[part - distance].position > UINT16_MAX)
     return 0;

@@ -12,23 +12,23 @@
 
 namespace alloy::prometheus::remote_write {
 
-// A move takes three bytes in SeriesRun::elements, that of a label two or four more, and most of
-// those for values only one.
+// A move takes three bytes in SeriesRun::elements. Moves for labels take two or four more, and most
+// moves for values take only one.
 struct Move {
   static constexpr size_t bytes = 3;
-  // Kinds up to this one are copies of so many bytes, and `number` is their distance.
+  // A kind up to this limit is a copy of that many bytes, and `number` is its distance.
   static constexpr uint8_t copy_size_max = 192;
-  // The value of the series. The copy before it came from `number` series further up, unless that
-  // is 0. The kinds between these two stand for the numbers from 0 on, which then aren't stored.
+  // These moves write a sample's value. The preceding copy came from `number` series earlier,
+  // unless that is 0. Kinds from `near_value` on imply a `number` from 0 on, which isn't stored.
   static constexpr uint8_t near_value = copy_size_max + 1;
   static constexpr uint8_t value = 250;
-  // The same as the next for most labels. Four bytes stand in the place of `number`: the size in
-  // the lowest one, and the id.
+  // A shorter form of `label` that fits most labels. Four bytes replace `number`: the lowest holds
+  // the size, and the others the id.
   static constexpr uint8_t short_label = 251;
-  // A label of `number` bytes that isn't within reach in the run. Its id follows the move.
+  // A label of `number` bytes that can't be copied from within the run. Its id follows the move.
   static constexpr uint8_t label = 252;
-  // These three are written as they are: the tag and size of a series, which is `number`, what
-  // stands in front of the value, and the time.
+  // These three moves write literals: the tag and size (`number`) of a series, the bytes in front
+  // of the value, and the timestamp.
   static constexpr uint8_t series_head = 253;
   static constexpr uint8_t point_head = 254;
   static constexpr uint8_t time = 255;
@@ -45,7 +45,7 @@ struct Move {
   bool is_value() const { return kind >= near_value && kind <= value; }
 };
 
-// Gives the run its plan. False: one of the series is too large.
+// Stores a plan in the run. Returns false if one of the series is too large.
 bool plan_run(const LabelPool& pool, SeriesRun& run, std::span<const Sample> samples);
 
 }  // namespace alloy::prometheus::remote_write

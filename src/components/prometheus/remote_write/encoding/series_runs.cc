@@ -11,7 +11,7 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Tells series apart from all others, and from themselves in another order.
+// Returns a hash of the samples' series that also depends on their order.
 uint64_t fingerprint_of(std::span<const Sample> samples) {
   std::array<uint64_t, 256> uids;
   uint64_t hash = 0;
@@ -29,7 +29,7 @@ bool agrees(const SeriesRun& run, std::span<const Sample> samples) {
          run.fingerprint == fingerprint_of(samples.first(run.size()));
 }
 
-// Returns the number of samples before this run begins, or all of them.
+// Returns the number of samples before the run's first series, or all if it is absent.
 size_t distance_to(const SeriesRun& run, std::span<const Sample> samples) {
   const auto found = std::ranges::find(samples, run.first_uid,
                                        [](const Sample& sample) { return sample.series->uid(); });
@@ -90,7 +90,7 @@ SeriesRun& SourceRuns::learn(std::span<const Sample> samples) {
   const std::span<const Sample> near = samples.first(std::min(samples.size(), 2 * size_));
   size_t size = near.size();
   if (next_ + 1 < runs_.size()) size = distance_to(runs_[next_ + 1], near);
-  if (size == 0) {  // All series of a run are gone.
+  if (size == 0) {  // All series of the current run are gone.
     runs_.erase(runs_.begin() + static_cast<std::ptrdiff_t>(next_));
     return next(samples);
   }

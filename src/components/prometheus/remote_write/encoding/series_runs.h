@@ -15,7 +15,7 @@
 
 namespace alloy::prometheus::remote_write {
 
-// What relabelling made of some series, with a reference to each.
+// The relabelled series of a run. The list holds a reference to each.
 class SentSeries {
  public:
   SentSeries() = default;
@@ -29,7 +29,7 @@ class SentSeries {
   }
   ~SentSeries();
 
-  // Null: the series is dropped.
+  // Appends a series. Null stands for one that relabelling has dropped.
   void add(const Series* series);
   const Series* at(size_t index) const {
     return numbers_[index] == no_series ? nullptr : &store_->at(numbers_[index]);
@@ -41,27 +41,27 @@ class SentSeries {
   std::vector<SeriesNumber> numbers_;
 };
 
-// Some series one after another. It is packed when it comes for the second time.
+// A sequence of consecutive series. It is packed when it comes for the second time.
 struct SeriesRun {
-  // Protocol 2.0: what stands between two values.
+  // A step holds the bytes between two sample values, in protocol 2.0.
   struct Step {
     uint16_t packed_bytes = 0;
     uint16_t unpacked_bytes = 0;
-    uint16_t references = 0;  // The number of those that are in it.
-    // If it begins with a copy, from how many series before that is. The copy may begin earlier, in
-    // the value. 0: it doesn't.
+    uint16_t references = 0;  // The number of references in this step.
+    // If the step begins with a copy, this says how many series back its source is; otherwise it is
+    // 0. The copy may be extended backwards into the value.
     uint8_t first_copy = 0;
-    // The same for a copy at the end, which may go on into the next value.
+    // Like `first_copy`, for a copy at the step's end, which may extend into the next value.
     uint8_t last_copy = 0;
   };
   enum class Part : uint8_t { name, value, help, unit, time };
-  // The place of a symbol's number, or of the time.
+  // A place where a symbol's number or the timestamp has to be filled in.
   struct Reference {
     uint32_t id = 0;  // The label pair, or the index of the family.
     uint16_t offset = 0;
     Part part = Part::name;
   };
-  // Some series one after another with the same metadata. Null: none is known.
+  // Consecutive series with the same metadata, which is null if it is unknown.
   struct Family {
     const FamilyMetadata* metadata = nullptr;
     uint32_t series = 0;
@@ -73,23 +73,23 @@ struct SeriesRun {
   bool is_packed() const { return !elements.empty(); }
   // Forgets the packed form.
   void unpack();
-  // Notes the metadata of each series (empty: none is known). False: it is news, so the run has to
-  // be packed anew.
+  // Stores the metadata of each series; an empty span means unknown. Returns false if it has
+  // changed, so that the run has to be packed again.
   bool describe(std::span<const FamilyMetadata* const> metadata);
 
-  std::shared_ptr<const void> metadata_owner;  // It keeps what the families point to.
+  std::shared_ptr<const void> metadata_owner;  // Keeps the metadata of `families` alive.
   size_t count = 0;
   uint64_t first_uid = 0;
   uint64_t fingerprint = 0;  // A hash of the uids of all series, in their order.
-  SentSeries sent;           // Empty: the series are sent as they are.
+  SentSeries sent;           // It is empty if the series aren't relabelled.
   bool is_new = true;
-  bool is_unfit = false;  // It can't be packed.
+  bool is_unfit = false;  // Set if the run can't be packed.
 
   std::string elements;   // The moves of protocol 1.0 (run_plan.h), or the encoded steps of 2.0.
   size_t text_bytes = 0;  // The total size of all texts that a request may lack.
   std::vector<Step> steps;
   std::vector<Reference> references;
-  std::vector<Family> families;  // Of all series, or empty.
+  std::vector<Family> families;  // They cover all series, or the list is empty.
 };
 
 // The runs of a source. Not thread-safe.
@@ -97,12 +97,12 @@ class SourceRuns {
  public:
   explicit SourceRuns(size_t size) : size_(size) {}
 
-  // The following calls of next() are about another batch.
+  // Starts a new batch, to which the following calls of next() refer.
   void begin();
-  // The run that the next samples of the source begin with: the known one if they are its series,
-  // otherwise a new one in its place.
+  // Returns the run that the samples begin with: the known run if its series match, or else a new
+  // run that replaces it.
   SeriesRun& next(std::span<const Sample> samples);
-  // The number of runs that next() has returned for this batch, and each of them.
+  // These give access to the runs that next() has returned for this batch.
   size_t count() const { return next_; }
   SeriesRun& at(size_t index) { return runs_[index]; }
 
@@ -122,10 +122,10 @@ struct GuardedRuns {
   SourceRuns runs GUARDED_BY(mutex);
 };
 
-// From any thread.
+// The runs of all sources. The class is thread-safe.
 class SeriesRuns {
  public:
-  // Runs begin with this many series; what joins them later may double that.
+  // A new run has `size` series, and may grow to twice that as series are added.
   explicit SeriesRuns(size_t size) : size_(size) {}
 
   // The runs of this source (see MetricBatch).

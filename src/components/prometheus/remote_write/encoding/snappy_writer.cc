@@ -10,7 +10,7 @@ void SnappyWriter::flush_literal() {
   if (size <= 60) {
     *literal_ = static_cast<char>(length << 2);
   } else {
-    // The length needs bytes of its own: the literal moves back a little.
+    // The length needs bytes of its own, so the literal is moved to make room for them.
     const size_t extra = length < 1 << 8 ? 1 : length < 1 << 16 ? 2 : length < 1 << 24 ? 3 : 4;
     std::memmove(literal_ + 1 + extra, literal_ + 1, size);
     *literal_ = static_cast<char>((59 + extra) << 2);

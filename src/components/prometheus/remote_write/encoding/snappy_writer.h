@@ -9,8 +9,8 @@
 
 namespace alloy::prometheus::remote_write {
 
-// The elements of a block; the length in front of them comes when the block is finished. Copies may
-// reach back to its very beginning. The caller sees to it that there is room.
+// Writes the elements of a block; their length is put in front when the block is finished. Copies
+// may reach back to its very beginning. The caller must ensure that there is room.
 class SnappyWriter {
  public:
   // The block's first bytes are kept free for its length.
@@ -33,7 +33,7 @@ class SnappyWriter {
 
   void literal(const char* bytes, size_t size) {
     if (copy_size_ != 0) flush_copy();
-    if (literal_ == nullptr) literal_ = out_++;  // One byte for the tag, for a start.
+    if (literal_ == nullptr) literal_ = out_++;  // Reserves one byte for the tag.
     std::memcpy(out_, bytes, size);
     out_ += size;
     position_ += static_cast<uint32_t>(size);
@@ -65,7 +65,7 @@ class SnappyWriter {
   static constexpr size_t long_copy_bytes = 3;
   static constexpr uint32_t copy_size_max = 64;
 
-  // Closes what is open; returns how many bytes of the block are in use.
+  // Ends the open literal or copy, and returns how many bytes of the block are in use.
   size_t flush(CopyForm form = CopyForm::shortest) {
     if (literal_ != nullptr) flush_literal();
     if (copy_size_ != 0) flush_copy(form);

@@ -18,7 +18,7 @@ class SymbolTable {
   // The number of the text; adds it if it is new (the number is size() before). Texts are borrowed
   // until clear().
   uint32_t find_or_add(std::string_view text);
-  // Goes on with a copy of a text that would not live until clear().
+  // Copies the text of a symbol, for a borrowed text that would not live until clear().
   void keep(uint32_t number) { symbols_[number].text = kept_.emplace_back(symbols_[number].text); }
 
   uint32_t size() const { return static_cast<uint32_t>(symbols_.size()); }

@@ -64,7 +64,7 @@ struct ScrapeArguments {
 struct OperatorArguments {
   kubernetes::ClientArguments client;
   std::vector<MetricsReceiverPointer> forward_to;
-  std::vector<std::string> namespaces;  // One without a name is all of them.
+  std::vector<std::string> namespaces;  // An empty name stands for all namespaces.
   std::string kubernetes_role = "endpoints";
   std::optional<kubernetes::LabelSelectorArguments> selector;
   ClusteringArguments clustering;

@@ -19,7 +19,7 @@ DiscoveryMetrics::DiscoveryMetrics(MetricRegistry& registry, std::string compone
       sent_(registry.counter("prometheus_sd_updates_total",
                              "Total number of update events sent to the SD consumers.",
                              {{"name", component_id_}})) {
-  // Always 0: updates are passed on at once, and jobs that can't be created don't exist.
+  // The next two metrics stay 0: updates are never delayed, and invalid jobs are never created.
   registry.counter("prometheus_sd_updates_delayed_total",
                    "Total number of update events that couldn't be sent immediately.",
                    {{"name", component_id_}});

@@ -14,9 +14,9 @@ class DiscoveryMetrics {
  public:
   DiscoveryMetrics(MetricRegistry& registry, std::string component_id);
 
-  // A source has told which targets it has.
+  // Counts an update of targets from a source.
   void count_received() { received_.add(); }
-  // The jobs have got their targets; begin() comes first, end() last.
+  // To report all jobs, call begin(), then set_targets() for each job, and then end().
   void begin() { current_.clear(); }
   void set_targets(const std::string& job, size_t count, WallTime now);
   void end();

@@ -8,11 +8,11 @@ namespace alloy::prometheus::operators {
 using MakeEndpointJob = Result<ScrapeJob> (*)(const Monitor& monitor, JsonNode spec,
                                               JsonNode endpoint, size_t index,
                                               const JobSettings& settings);
-// A job for each endpoint in the list; none where one of them has an error.
+// Makes a job for each endpoint in the list, or no jobs if any endpoint has an error.
 MadeJobs make_endpoint_jobs(const Monitor& monitor, const JobSettings& settings,
                             std::string_view list, MakeEndpointJob make);
 
-// Intervals, paths, parameters, protocols and the like.
+// Reads an endpoint's intervals, paths, parameters, protocols and similar settings.
 Result<> read_endpoint(JobBuilder& builder, JsonNode spec, JsonNode endpoint, std::string_view of);
 // Leaves out pods that have come to their end, unless the endpoint wants them.
 Result<> add_running_filter(JobBuilder& builder, JsonNode endpoint);

@@ -13,7 +13,7 @@ namespace {
 
 template <class T>
 Result<T> in_context(Result<T> result, std::string context) {
-  // A secret that has yet to be asked for is no error of anybody.
+  // not_found only means that a secret still has to be fetched, so it gets no context.
   if (!result && result.error().kind() != ErrorKind::not_found)
     return std::unexpected(std::move(result).error().with_context(std::move(context)));
   return result;

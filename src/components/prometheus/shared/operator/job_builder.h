@@ -13,10 +13,10 @@
 
 namespace alloy::prometheus::operators {
 
-// A resource of any of the kinds.
+// A PodMonitor, ServiceMonitor, Probe or ScrapeConfig resource.
 struct Monitor final : kubernetes::ClusterObject {
   std::string version;
-  std::string spec;  // As JSON.
+  std::string spec;  // The monitor's `spec` as JSON.
   bool operator==(const Monitor&) const = default;
 };
 
@@ -36,14 +36,14 @@ class JobBuilder {
   ScrapeJob& job() { return job_; }
   const std::string& name_space() const { return name_space_; }
 
-  // Rules. Those of the component and the one that keeps the job's name come with the first call.
+  // Adds a relabel rule. The first call also adds the component's rules and the job name's rule.
   void add(RelabelRule rule);
   void add_constant(std::string target_label, std::string value);
   void add_copy(std::string from, std::string to);
-  // The value of `from`, unless it is empty.
+  // Adds a rule that copies the label `from` to `to`, unless it is empty.
   void add_copy_if_set(std::string from, std::string to);
   Result<> add_regex(RelabelAction action, std::vector<std::string> from, std::string_view regex);
-  // Keeps what a selector selects, by the labels <prefix>_label_*.
+  // Adds rules that keep the targets whose <prefix>_label_* labels match the selector.
   Result<> add_selector(const std::string& prefix, JsonNode selector);
   Result<> add_own(JsonNode relabelings);
   Result<> add_metric_rules(JsonNode relabelings);
@@ -58,11 +58,11 @@ class JobBuilder {
   Result<> read_proxy(JsonNode url, std::string_view of);
   void read_params(JsonNode params);
   Result<> read_limits(JsonNode spec, std::string_view of);
-  // tlsConfig, bearerTokenSecret, basicAuth, oauth2 and authorization.
+  // Reads tlsConfig, bearerTokenSecret, basicAuth, oauth2 and authorization.
   Result<> read_credentials(JsonNode node, HttpClientArguments& http);
   Result<> read_safe_tls(JsonNode tls, HttpClientArguments& http);
 
-  // Checks the whole.
+  // Validates the complete job and returns it.
   Result<ScrapeJob> finish();
 
  private:
@@ -74,9 +74,9 @@ class JobBuilder {
   ScrapeJob job_;
 };
 
-// "a.b/c" as a label's name.
+// Turns a Kubernetes key such as "a.b/c" into a valid label name.
 std::string label_name(std::string_view text);
-// A port by name or number as text; empty: none.
+// Returns a port's name or number as text, which is empty if there is no port.
 std::string port_text(JsonNode port);
 
 // The result for a resource. A monitor becomes several jobs. With ScrapeConfigs, valid jobs are

@@ -40,7 +40,7 @@ constinit const auto service_monitor_type =
 constinit const auto probe_type = monitor_type("probe", stable, "probes");
 constinit const auto scrape_config_type = monitor_type("scrapeconfig", alpha, "scrapeconfigs");
 
-// The former jobs go on until the new monitors are listed, but not for the receivers of others.
+// Old jobs run on until the new monitors are listed, unless they'd feed another pipeline.
 bool is_other_pipeline(const OperatorArguments& former, const OperatorArguments& next) {
   return former.forward_to != next.forward_to &&
          (former.namespaces != next.namespaces || former.selector != next.selector ||
@@ -154,7 +154,7 @@ Result<Access> make_access(const OperatorArguments& arguments, const Options& op
 
 }  // namespace
 
-// Follows the cluster as one set of arguments says.
+// Watches the cluster with one version of the arguments.
 Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   const auto access = make_access(setup->arguments, options_);
   if (!access) {
@@ -205,7 +205,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
     if (!co_await session.watch.next(stop, pause)) break;
     if (!session.watch.is_complete()) {
       if (has_told || options_.clock.steady() < deadline) continue;
-      // It goes on, and gets well when the server answers.
+      // The watch continues, and the component becomes healthy when the server answers.
       has_told = true;
       const std::string message = describe_timeout(session.watch);
       logger_.error("error running crd manager", {{"err", message}});
@@ -224,7 +224,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   last_secrets_.emplace(session.secrets);
 }
 
-// Passes on news of targets.
+// Passes changes of targets on to the scrapers.
 Task<> Operator::tend(Session* session, StopToken stop) {
   while (co_await session->news.wait(stop) == Wake::notified) {
     const SteadyTime began = options_.clock.steady();
@@ -281,7 +281,7 @@ void Operator::make_jobs(Session& session, Known& known) {
     MadeJobs made = kind_.make_jobs(*known.monitor, {.arguments = session.setup->arguments,
                                                      .secrets = session.secrets,
                                                      .allows_files = session.setup->allows_files});
-    // These targets are made later, and each of them repeats the labels of its group.
+    // The static targets are made later, and each of them repeats the labels of its group.
     MemoryCeiling::require(bytes_of_static_targets(made.jobs));
     return made;
   });

@@ -1,4 +1,4 @@
-// The works of prometheus.operator.*: follows the monitors of a cluster, makes jobs of them and
+// The core of prometheus.operator.*: watches the monitors of a cluster, makes jobs of them and
 // scrapes their targets.
 #pragma once
 
@@ -18,8 +18,8 @@ namespace alloy::prometheus::operators {
 
 // A kind of monitor.
 struct MonitorKind {
-  std::string_view name;        // "podMonitor"
-  std::string_view shown_name;  // "pod monitor"
+  std::string_view name;        // For example, "podMonitor".
+  std::string_view shown_name;  // For example, "pod monitor".
   const kubernetes::ObjectType* type;
   MadeJobs (*make_jobs)(const Monitor& monitor, const JobSettings& settings);
 };
@@ -62,10 +62,10 @@ class Operator {
  public:
   Operator(const MonitorKind& kind, const Options& options);
 
-  // Both on the component's strand.
+  // Both methods must be called on the component's strand.
   Result<> update(OperatorArguments arguments, bool allows_files);
   Task<> run(StopToken stop);
-  // From any thread.
+  // This method is thread-safe.
   OperatorInfo info() const;
 
  private:
@@ -100,7 +100,7 @@ class Operator {
   ScrapePools pools_;
   DiscoveryMetrics discovery_metrics_;
   std::shared_ptr<const Setup> setup_;
-  std::optional<kubernetes::Secrets> last_secrets_;  // They are those of the session before.
+  std::optional<kubernetes::Secrets> last_secrets_;  // The secrets of the previous session.
   Event changed_;
   Cluster::Subscription offer_;
   const std::shared_ptr<Shown> shown_;

@@ -11,14 +11,14 @@
 
 namespace alloy::prometheus::operators {
 
-// A rule as it is shown; a regular expression that nobody gave isn't.
+// A relabel rule of a job. Its regular expression is only shown if somebody has set it.
 struct JobRule {
   RelabelRule rule;
   bool shows_regex = false;
   bool operator==(const JobRule&) const = default;
 };
 
-// The objects of a role in some namespaces; none: in all.
+// Selects the objects of a role in the listed namespaces, or in all if none is listed.
 struct KubernetesTargets {
   std::string role;
   std::vector<std::string> namespaces;

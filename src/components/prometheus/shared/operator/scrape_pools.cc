@@ -41,12 +41,12 @@ struct ScrapePools::Pool {
   explicit Pool(std::unique_ptr<scrape::TargetSet> set) : targets(std::move(set)) {}
 
   std::unique_ptr<scrape::TargetSet> targets;
-  std::optional<ScrapeJob> job;  // As it was configured, with these arguments.
+  std::optional<ScrapeJob> job;  // The pool was configured with this job and `arguments`.
   ScrapeArguments arguments;
   scrape::TargetDefaults defaults;
   std::shared_ptr<const scrape::LoopSettings> settings;
   uint64_t target_limit = 0;
-  std::vector<Target> own;  // With clustering: those that were ours.
+  std::vector<Target> own;  // With clustering, the targets that this node owned last.
   size_t count = 0;
   StopSource stop;
   bool has_ended = false;
@@ -109,7 +109,7 @@ void ScrapePools::update(const std::vector<ScrapeJob>& jobs, const ScrapeArgumen
   const MutexLock lock(mutex_);
   for (auto& [name, pool] : pools_) {
     if (names.contains(name)) continue;
-    // Its series get their markers when they are due.
+    // The series of a removed job get their staleness markers when those are due.
     pool->targets->update(TargetList(), {}, pool->defaults, pool->settings, 0, {});
     ending_.push_back(std::move(pool));
   }

@@ -24,21 +24,21 @@ class ScrapePools {
   void set_receivers(std::vector<MetricsReceiverPointer> receivers);
   // Sets the jobs. Unless noted otherwise, functions must be called on the component's strand.
   void update(const std::vector<ScrapeJob>& jobs, const ScrapeArguments& arguments);
-  // The targets of one job. With a view of the cluster only this node's share.
+  // Sets the targets of one job. With a view of the cluster, only this node's share is scraped.
   void set_targets(const std::string& job, const std::vector<Target>& targets,
                    const ClusterView* view);
-  // Lets go of those that have come to their end.
+  // Frees the pools of removed jobs once they have finished.
   void drop_ended();
   // Stops everything, and waits.
   Task<> close();
 
-  // From any thread.
+  // The following methods are thread-safe.
   std::vector<scrape::TargetInfo> infos() const;
   void add_costs(const ClusterView& view, std::vector<cluster::TargetCost>& costs) const;
 
  private:
   struct Pool;
-  // Clients by how they are made: most jobs have the usual one.
+  // HTTP clients are cached by their arguments, because most jobs use the same ones.
   struct CachedClient {
     HttpClientArguments arguments;
     std::weak_ptr<net::HttpClient> client;
@@ -62,7 +62,7 @@ class ScrapePools {
   std::map<std::string, std::unique_ptr<Pool>> pools_ GUARDED_BY(mutex_);
 };
 
-// The key that a cluster shares a target by: of its own labels, which is its address alone.
+// Returns the key by which a cluster assigns a target. It depends only on the target's address.
 uint64_t operator_cluster_key(const Target& target);
 
 }  // namespace alloy::prometheus::operators

@@ -4,7 +4,7 @@
 namespace alloy::prometheus::operators {
 namespace {
 
-// The members that name files of ours, and what to write in their place.
+// A member of an endpoint that names a local file, and the member to use instead.
 struct FileMember {
   std::string_view name;
   std::string_view instead;
@@ -48,7 +48,7 @@ Result<> add_port(JobBuilder& builder, JsonNode endpoint, const std::string& pre
   return builder.add_regex(RelabelAction::keep, {prefix + "_port_name"}, port);
 }
 
-// Names of nodes and pods, from what the endpoint's address belongs to.
+// Adds a rule that puts the name of the node or pod behind an endpoint's address into a label.
 Result<> add_owner(JobBuilder& builder, const std::string& prefix, const std::string& kind,
                    const std::string& label) {
   TRY(builder.add_regex(RelabelAction::replace,

@@ -9,7 +9,7 @@
 namespace alloy::prometheus::operators {
 
 struct TargetSources::Source {
-  HttpTargets listed;  // Used if it is a list.
+  HttpTargets listed;  // Only used if the targets come from a URL.
   std::unique_ptr<net::HttpClient> http;
   StopSource stop;
   bool has_ended = false;
@@ -90,7 +90,7 @@ void TargetSources::start(const SourceKey& key, const ScrapeJob& job) {
   }
 }
 
-// A group without targets goes.
+// Stores changed groups, and removes those without targets.
 void TargetSources::put_groups(Source& source, std::vector<discovery::TargetGroup> groups) {
   const bool was_known = std::exchange(source.is_known, true);
   for (discovery::TargetGroup& group : groups) {
@@ -173,7 +173,7 @@ Task<> TargetSources::poll(Source* source, HttpTargets targets) {
     auto groups = co_await ask(source, &targets);
     if (stop.stop_requested()) break;
     if (groups) {
-      // A list is one group, because it always comes as a whole.
+      // The targets of a URL form one group, because they always arrive as a whole.
       discovery::TargetGroup all;
       for (discovery::TargetGroup& group : *groups)
         std::ranges::move(group.targets, std::back_inserter(all.targets));

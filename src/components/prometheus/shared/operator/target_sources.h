@@ -21,7 +21,7 @@ struct SourceKey {
   std::string role;
   std::string name_space;
   bool attaches_nodes = false;
-  std::string listed_by;  // The job whose list it is; empty: it is of a cluster.
+  std::string listed_by;  // The job that lists the URL; empty for a Kubernetes source.
   auto operator<=>(const SourceKey&) const = default;
 };
 // Returns the sources that a job needs besides its static targets.
@@ -33,17 +33,17 @@ class TargetSources {
                 kubernetes::ApiHealth& health, std::function<void()> on_change);
   ~TargetSources();
 
-  // Starts those that are needed, and ends the others. On a strand, as everything here.
+  // Starts the sources that the jobs need, and ends the others. All methods run on one strand.
   void update(const std::vector<ScrapeJob>& jobs);
   struct JobNews {
     std::string job;
-    size_t discovered = 0;                    // Including those that its rules drop.
-    std::optional<std::vector<Target>> kept;  // Nullopt if they are the same as the last time.
+    size_t discovered = 0;  // The number of targets, including those that the job's rules drop.
+    std::optional<std::vector<Target>> kept;  // Nullopt if the kept targets are unchanged.
   };
   enum class Wanted : unsigned char { changed, all };
   // Returns news of each job whose sources have all been read.
   std::vector<JobNews> take_news(Wanted wanted);
-  // Asks all to stop, and waits.
+  // Asks all sources to stop, and waits for them.
   Task<> close();
 
  private:
@@ -52,7 +52,7 @@ class TargetSources {
     ScrapeJob job;
     std::vector<SourceKey> sources;
     JobTargets targets;
-    bool has_seen_all = false;  // From then on, it only has to see the groups that change.
+    bool has_seen_all = false;  // Once it is set, the job only needs the groups that change.
   };
 
   void start(const SourceKey& key, const ScrapeJob& job);

@@ -10,14 +10,14 @@ constexpr uint64_t dotnet_method_bytes_max = 1 << 20;
 constexpr uint32_t dotnet_parts_max = 256;
 constexpr uint32_t dotnet_probes_max = 64;
 
-// All versions have these at the same places.
+// These offsets are the same in all versions of .NET.
 constexpr uint64_t dotnet_section_flags = 16;
 constexpr uint64_t dotnet_section_module = 32;
 constexpr uint64_t dotnet_section_heap = 40;
 constexpr uint64_t dotnet_heap_base = 32;
 constexpr uint64_t dotnet_heap_starts = 40;
 constexpr uint64_t dotnet_header_method = 24;
-constexpr uint64_t dotnet_header_parts = 32;  // Their number, and then each of them.
+constexpr uint64_t dotnet_header_parts = 32;  // The count of parts, followed by the parts.
 constexpr uint64_t dotnet_precompiled_parts = 80;
 constexpr uint64_t dotnet_precompiled_part_count = 88;
 
@@ -39,10 +39,10 @@ struct DotnetPart {
   uint32_t unwinding = 0;
 };
 
-// The first bucket of a hash table has the number of the others instead.
+// The first bucket of a hash table holds the number of buckets instead of entries.
 struct DotnetBucket {
   uint64_t keys[4] = {};
-  uint64_t halved_values[4] = {};  // Their highest bits are flags.
+  uint64_t halved_values[4] = {};  // The highest bits of these values are flags.
 };
 
 }  // namespace
@@ -61,9 +61,9 @@ uint64_t DotnetCodeMap::section_of(uint64_t address) {
   return 0;
 }
 
-// Four bits for each 32 bytes of the heap say in which of its groups of four a method begins, from
-// 1 on. Eight of them form a number, the first one highest. Since .NET 10, a number that lies
-// within one method is its offset instead, which ends with a digit above 8.
+// Each 32 bytes of the heap have a nibble that says in which 4-byte group a method begins, from 1
+// on. Eight nibbles form a number, the first one highest. Since .NET 10, a number that lies within
+// one method holds the method's offset instead, which ends with a nibble above 8.
 uint64_t DotnetCodeMap::start_in_heap(uint64_t heap, uint64_t address) {
   const uint64_t base = memory_.word(heap + dotnet_heap_base);
   const uint64_t starts = memory_.word(heap + dotnet_heap_starts);
@@ -153,7 +153,7 @@ const DotnetCode* DotnetCodeMap::find(uint64_t address, uint64_t now) {
                                                       : read_precompiled(section, address, now);
     constexpr uint8_t push_frame_pointer = 0x55;
     code.has_frame_pointer = memory_.record<uint8_t>(code.begin) == push_frame_pointer;
-    // Without a mark, a method whose name wasn't found is tried again after a while.
+    // A method whose name wasn't found gets no mark, so the cache reads it again after a while.
     if (code.function) code.mark = memory_.text(code.mark_address, sizeof(uint64_t));
     return code;
   });

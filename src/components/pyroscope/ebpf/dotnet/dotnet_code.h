@@ -17,7 +17,7 @@ struct DotnetCode : CodeRange {
 
 class DotnetCodeMap {
  public:
-  // `root` is the runtime's map of the sections with code. The others have to outlive this object.
+  // `root` is the runtime's map of code sections. `layout` and `memory` must outlive this object.
   DotnetCodeMap(const DotnetLayout& layout, uint64_t root, RemoteMemory& memory)
       : layout_(layout), root_(root), memory_(memory), methods_(layout, memory) {}
 
@@ -33,7 +33,7 @@ class DotnetCodeMap {
   uint64_t start_in_heap(uint64_t heap, uint64_t address);
   // Returns the method that begins at an address of precompiled code, or 0.
   uint64_t precompiled_method(uint64_t buckets, uint64_t start);
-  // These two return the code at an address in a section of either kind.
+  // These return the code at an address in a JIT-compiled or a precompiled section.
   DotnetCode read_compiled(uint64_t section, uint64_t address, uint64_t now);
   DotnetCode read_precompiled(uint64_t section, uint64_t address, uint64_t now);
 

@@ -1,4 +1,4 @@
-// Where the runtime of .NET keeps what, as far as its versions differ.
+// The offsets in the structures of the .NET runtime that differ between its versions.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@ namespace alloy::pyroscope::ebpf {
 // Offsets within the structures, in bytes.
 struct DotnetLayout {
   uint32_t module_name = 0;
-  uint32_t module_precompiled = 0;   // It leads to what is known about its precompiled code.
-  uint32_t precompiled_methods = 0;  // There, this is the hash table of the methods that have run.
-  uint32_t dynamic_name = 0;         // In a method that was made at run time.
+  uint32_t module_precompiled = 0;   // A module's pointer to data on its precompiled code.
+  uint32_t precompiled_methods = 0;  // In that data, the hash table of the methods that have run.
+  uint32_t dynamic_name = 0;         // The name in a method that was made at run time.
   // Before .NET 9, a type begins with the module that has loaded it, which needn't define it.
   bool has_loading_module = false;
 };

@@ -15,7 +15,7 @@ constexpr size_t dotnet_streams_max = 16;
 constexpr size_t dotnet_name_bytes_max = 1024;
 constexpr size_t dotnet_nesting_max = 16;
 
-// The tables, and behind them their columns, that names are made of.
+// The numbers of the tables that hold names, each followed by the numbers of its columns.
 constexpr size_t dotnet_types = 0x02;
 constexpr size_t dotnet_type_name = 1;
 constexpr size_t dotnet_type_namespace = 2;
@@ -47,18 +47,18 @@ constexpr DotnetReference dotnet_references[] = {
     {'o', 0, "\x17"},
     {'x', 0, "\x1a"},
     {'z', 0, "\x23"},
-    {'d', 2, "\x02\x01\x1b"},          // TypeDefOrRef
-    {'c', 2, "\x04\x08\x17"},          // HasConstant
-    {'h', 1, "\x04\x08"},              // HasFieldMarshal
-    {'s', 2, "\x02\x06\x20"},          // HasDeclSecurity
-    {'u', 3, "\x02\x01\x1a\x06\x1b"},  // MemberRefParent
-    {'n', 1, "\x14\x17"},              // HasSemantics
-    {'k', 1, "\x06\x0a"},              // MethodDefOrRef
-    {'w', 1, "\x04\x06"},              // MemberForwarded
-    {'i', 2, "\x26\x23\x27"},          // Implementation
-    {'y', 3, "\x06\x0a"},              // CustomAttributeType
-    {'r', 2, "\x00\x1a\x23\x01"sv},    // ResolutionScope
-    // HasCustomAttribute
+    {'d', 2, "\x02\x01\x1b"},          // The coded index TypeDefOrRef.
+    {'c', 2, "\x04\x08\x17"},          // The coded index HasConstant.
+    {'h', 1, "\x04\x08"},              // The coded index HasFieldMarshal.
+    {'s', 2, "\x02\x06\x20"},          // The coded index HasDeclSecurity.
+    {'u', 3, "\x02\x01\x1a\x06\x1b"},  // The coded index MemberRefParent.
+    {'n', 1, "\x14\x17"},              // The coded index HasSemantics.
+    {'k', 1, "\x06\x0a"},              // The coded index MethodDefOrRef.
+    {'w', 1, "\x04\x06"},              // The coded index MemberForwarded.
+    {'i', 2, "\x26\x23\x27"},          // The coded index Implementation.
+    {'y', 3, "\x06\x0a"},              // The coded index CustomAttributeType.
+    {'r', 2, "\x00\x1a\x23\x01"sv},    // The coded index ResolutionScope.
+    // The coded index HasCustomAttribute.
     {'a', 5,
      "\x06\x04\x01\x02\x08\x09\x0a\x00\x0e\x17\x14\x11\x1a\x1b\x20\x23\x26\x27\x28\x2a\x2c\x2b"sv},
 };

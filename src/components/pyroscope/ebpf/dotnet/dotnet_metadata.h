@@ -22,10 +22,10 @@ class DotnetMetadata {
   std::string name_of(uint32_t method, RemoteMemory& memory) const;
 
  private:
-  // The tables behind these aren't needed.
+  // Metadata tables with higher numbers aren't needed.
   static constexpr size_t table_count = 0x2a;
 
-  // Returns nothing unless the root of metadata with this string is at the address.
+  // Returns nothing unless `root` is the start of metadata that contains the address `string`.
   static std::optional<DotnetMetadata> read(uint64_t root, uint64_t string, RemoteMemory& memory);
   // Finds where each table begins. `stream` is the address of their header.
   void read_tables(uint64_t stream, RemoteMemory& memory);
@@ -35,11 +35,11 @@ class DotnetMetadata {
   uint64_t columns_bytes(size_t table, size_t count) const;
   uint32_t cell(size_t table, uint32_t row, size_t column, RemoteMemory& memory) const;
   std::string text_in(size_t table, uint32_t row, size_t column, RemoteMemory& memory) const;
-  // Returns the last row whose value is at most this one, or 0. The column has to be in order.
+  // Returns the last row whose value is at most `value`, or 0. The column must be sorted.
   uint32_t last_row_up_to(size_t table, size_t column, uint32_t value, RemoteMemory& memory) const;
 
   uint64_t strings_ = 0;
-  uint8_t wide_heaps_ = 0;  // It has a bit for each heap whose offsets take four bytes.
+  uint8_t wide_heaps_ = 0;  // One bit for each heap whose offsets take four bytes.
   std::array<uint32_t, 64> rows_ = {};
   std::array<uint64_t, table_count> tables_ = {};
 };

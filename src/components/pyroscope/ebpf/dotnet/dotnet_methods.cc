@@ -7,8 +7,8 @@ namespace {
 
 constexpr size_t dotnet_text_bytes_max = 1024;
 
-// All versions have these at the same places. Methods lie in groups, behind a common header.
-constexpr uint64_t dotnet_method_distance = 2;  // That to the first one of its group, in words.
+// These offsets are the same in all versions. Methods lie in groups, behind a common header.
+constexpr uint64_t dotnet_method_distance = 2;  // Words from its group's first method to this one.
 constexpr uint64_t dotnet_method_kind = 6;
 constexpr uint64_t dotnet_group_bytes = 24;
 constexpr uint64_t dotnet_group_row = 18;
@@ -25,7 +25,7 @@ constexpr uint8_t dotnet_dynamic_kind = 7;
 // flags say which of them come before the module.
 uint64_t DotnetMethods::defining_module(uint64_t type) {
   constexpr unsigned has_other_module = 0x10;
-  constexpr unsigned has_interfaces = 2;  // They always take the second place.
+  constexpr unsigned has_interfaces = 2;  // The interfaces always take the second slot.
   const unsigned flags = memory_.record<uint16_t>(type + dotnet_type_flags);
   if (!layout_.has_loading_module || (flags & has_other_module) == 0)
     return memory_.word(type + dotnet_type_module);

@@ -15,17 +15,17 @@ namespace alloy::pyroscope::ebpf {
 
 class DotnetMethods {
  public:
-  // Both have to outlive this object.
+  // `layout` and `memory` must outlive this object.
   DotnetMethods(const DotnetLayout& layout, RemoteMemory& memory)
       : layout_(layout), memory_(memory) {}
 
-  // `method` is the runtime's description of one. Returns null if its name can't be found.
+  // `method` is the runtime's method descriptor. Returns null if its name can't be found.
   std::shared_ptr<const ScriptFunction> read(uint64_t method, uint64_t now);
 
  private:
   struct Module {
     std::string file;
-    std::optional<DotnetMetadata> metadata;  // Modules that are made at run time have none.
+    std::optional<DotnetMetadata> metadata;  // Modules made at run time have no metadata.
   };
   // Returns the address of the module whose metadata defines a type.
   uint64_t defining_module(uint64_t type);

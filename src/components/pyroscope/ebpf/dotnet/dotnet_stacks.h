@@ -1,4 +1,4 @@
-// The methods in the frames of .NET. All of them that call others have a frame pointer.
+// Finds the methods in the stack frames of .NET. All that make calls have a frame pointer.
 #pragma once
 
 #include <cstdint>

@@ -115,7 +115,7 @@ void HotSpotCodeHeaps::read_compiled(uint64_t blob, HotSpotCode& code) {
     code.scopes = layout_.scopes.address_in(blob, memory_);
     code.metadata = layout_.metadata.address_in(blob, memory_);
   }
-  // A place describes the instructions in front of it, as calls return behind themselves.
+  // Each entry describes the instructions before its offset, as return addresses follow calls.
   int64_t before = 0;
   for (size_t i = 0; place < places_end && i < hotspot_places_max; ++i) {
     const auto offset = static_cast<int32_t>(layout_.place_offset.in(place, memory_));
@@ -138,14 +138,14 @@ const std::vector<ScriptFrame>& HotSpotCodeHeaps::methods_at(const HotSpotCode& 
   while (scope != 0 && methods.size() < hotspot_inlined_max) {
     HotSpotNumbers numbers(layout_, memory_, code.scopes + scope);
     scope = numbers.take();
-    // Both count from 1 on.
+    // The method's index and the bytecode offset both count from 1.
     const uint64_t index = numbers.take();
     const uint32_t offset = std::max(numbers.take(), 1U);
     auto method = methods_.find(memory_.word(code.metadata + (index - 1) * sizeof(uint64_t)), now);
     if (!method) break;
     methods.push_back({std::move(method), offset - 1});
   }
-  // Unless the scopes lead to the compiled method, they have been replaced meanwhile.
+  // If the scopes don't lead to the compiled method, their memory has been reused meanwhile.
   if (methods.empty() || methods.back().function->name() != code.function->name())
     methods = {{code.function, 0}};
   return methods;

@@ -14,12 +14,12 @@ namespace alloy::pyroscope::ebpf {
 struct HotSpotCode : CodeRange {
   enum class Kind : uint8_t { stub, interpreter, method };
   Kind kind = Kind::stub;
-  std::shared_ptr<const ScriptFunction> function;  // A stub has one with its name.
-  uint64_t frame_bytes = 0;     // They include the return address; 0 if the code doesn't say.
+  std::shared_ptr<const ScriptFunction> function;  // For a stub, it just has the stub's name.
+  uint64_t frame_bytes = 0;     // The frame size with the return address; 0 if it is unknown.
   uint64_t frame_complete = 0;  // The frame is set up from this address on.
 
-  // Only compiled methods have the rest. When one becomes invalid, its calls return to
-  // `deoptimizer`, and the frame keeps their real address at the offset `original_instruction`.
+  // Only compiled methods have the following members. Once a method is invalidated, its calls
+  // return to `deoptimizer`, and the frame has the real address at offset `original_instruction`.
   uint64_t deoptimizer = 0;
   uint64_t original_instruction = 0;
   OffsetTable places;     // The offset of the scope that each instruction belongs to.
@@ -31,7 +31,7 @@ struct HotSpotCode : CodeRange {
 
 class HotSpotCodeHeaps {
  public:
-  // All three have to outlive this object.
+  // `layout`, `memory` and `methods` must outlive this object.
   HotSpotCodeHeaps(const HotSpotLayout& layout, RemoteMemory& memory, HotSpotMethods& methods)
       : layout_(layout), memory_(memory), methods_(methods) {}
 
@@ -51,7 +51,7 @@ class HotSpotCodeHeaps {
     uint64_t segments = 0;
     uint64_t segment_bits = 0;
   };
-  // Finds none until the machine has made them.
+  // Reads the list of code heaps, which is empty until the JVM has created them.
   void read_heaps();
   const Heap* heap_of(uint64_t address);
   // Returns the address of the description of the code, or 0.

@@ -1,4 +1,4 @@
-// For tests: the memory of a HotSpot that doesn't exist, with tables that describe it.
+// A fake memory image of HotSpot for tests, with the tables that describe it.
 #pragma once
 
 #include <string_view>
@@ -9,7 +9,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// It has the fields of Java 17, but each in a word of its own.
+// The image has the fields of Java 17, but each in a word of its own.
 class HotSpotImage : public MachineImage {
  public:
   HotSpotImage() {
@@ -46,7 +46,7 @@ class HotSpotImage : public MachineImage {
   }
   uint64_t name_of_last_field() const { return fields_[fields_.size() - 5]; }
 
-  // Its second line begins at the offset 4 in its bytecode.
+  // Adds a method whose second source line begins at offset 4 of its bytecode.
   uint64_t method(std::string_view name, uint32_t line) {
     const uint64_t pool =
         add({add({symbol("shop/Cart")}), 1, 0, symbol("Cart.java"), symbol(name), symbol("()V")});
@@ -69,7 +69,7 @@ class HotSpotImage : public MachineImage {
     put_words(blob, {add_text(name), code_offset, 248, frame_words, 5});
     return blob + code_offset;
   }
-  // `inner` is inlined from the offset 0x20 to 0x40. Calls return to 0x58 once it is invalid.
+  // Adds compiled code with `inner` inlined at 0x20 to 0x40. Once invalid, calls return to 0x58.
   uint64_t compile(uint64_t outer, uint64_t inner) {
     const uint64_t code = generate("nmethod", 4);
     const uint64_t blob = code - code_offset;

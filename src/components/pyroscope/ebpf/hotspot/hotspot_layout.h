@@ -1,5 +1,5 @@
-// Where HotSpot keeps what. It describes its structures for debuggers, in the tables
-// gHotSpotVMStructs and gHotSpotVMTypes, so nothing here depends on the number of a version.
+// The layout of HotSpot's structures. HotSpot describes them for debuggers in the tables
+// gHotSpotVMStructs and gHotSpotVMTypes, so nothing here depends on a version number.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@ namespace alloy::pyroscope::ebpf {
 
 struct HotSpotField {
   uint64_t offset = 0;  // For a static field this is its address, and for a type its size.
-  uint8_t bytes = 0;    // 0: this version doesn't have it.
+  uint8_t bytes = 0;    // The field's size; 0 if this version lacks the field.
 
   explicit operator bool() const { return bytes != 0; }
-  // Returns its value in an object, without a sign.
+  // Returns the field's value in an object, as an unsigned number.
   uint64_t in(uint64_t object, RemoteMemory& memory) const;
   // Returns an address that some versions store as it is, and others as a distance from the object.
   uint64_t address_in(uint64_t object, RemoteMemory& memory) const {

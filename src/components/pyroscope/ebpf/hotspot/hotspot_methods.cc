@@ -33,7 +33,7 @@ std::string HotSpotMethods::symbol_at(uint64_t symbol) {
 std::string HotSpotMethods::constant_in(uint64_t pool, uint64_t index) {
   if (index == 0) return {};
   const uint64_t entry = memory_.word(pool + layout_.pool_bytes.offset + index * sizeof(uint64_t));
-  return symbol_at(entry & ~uint64_t{1});  // Some versions keep a flag there.
+  return symbol_at(entry & ~uint64_t{1});  // Some versions keep a flag in the lowest bit.
 }
 
 // Most entries are one byte, with five bits for the step in the bytecode and three for the lines.

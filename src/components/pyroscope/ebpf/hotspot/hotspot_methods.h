@@ -12,7 +12,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// Its instructions are offsets in its bytecode.
+// A Java method, whose instructions are identified by their offsets in its bytecode.
 class HotSpotMethod final : public ScriptFunction {
  public:
   HotSpotMethod(std::string name, std::string file, uint64_t bytecode, OffsetTable lines)
@@ -35,7 +35,7 @@ class HotSpotMethod final : public ScriptFunction {
 
 class HotSpotMethods {
  public:
-  // Both have to outlive this object.
+  // `layout` and `memory` must outlive this object.
   HotSpotMethods(const HotSpotLayout& layout, RemoteMemory& memory)
       : layout_(layout), memory_(memory) {}
 

@@ -7,7 +7,7 @@ namespace {
 
 constexpr uint64_t hotspot_word_bytes = 8;
 
-// These are the places of words in a frame of the interpreter, from its frame pointer.
+// The positions of values in an interpreter frame, in words from its frame pointer.
 constexpr int interpreted_return = 1;
 constexpr int interpreted_caller_stack = -1;
 constexpr int interpreted_method = -3;
@@ -19,8 +19,8 @@ bool makes_room_on_stack(std::string_view code) {
   return code.contains("\x48\x83\xec") || code.contains("\x48\x81\xec");
 }
 
-// Methods end with "add rsp, <number>", "pop rbp", a look whether the thread has to stop, and
-// "ret". Tells whether the instruction at `at` is one of those behind the first.
+// Methods end with "add rsp, <number>", "pop rbp", a safepoint check, and "ret". Tells whether the
+// instruction at `at` is one of the last three.
 bool is_about_to_return(std::string_view code, size_t at) {
   constexpr char pop = '\x5d';
   constexpr char leave = '\xc3';

@@ -8,9 +8,9 @@ namespace alloy::pyroscope::ebpf {
 
 // The parts as they are in a class file (The Java Virtual Machine Specification, 4.2 and 4.3).
 struct JavaMethodName {
-  std::string_view owner;      // "shop/Cart"
-  std::string_view name;       // "add"
-  std::string_view signature;  // "([ILjava/lang/String;)V"
+  std::string_view owner;      // For example, "shop/Cart".
+  std::string_view name;       // For example, "add".
+  std::string_view signature;  // For example, "([ILjava/lang/String;)V".
 };
 
 // Returns "void shop.Cart.add(int[], java.lang.String)", or nothing if the parts are no method's.

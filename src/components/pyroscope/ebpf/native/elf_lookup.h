@@ -12,14 +12,14 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// By the address that the file gives it; 0: it has no such name.
+// A symbol's address in the file. It is 0 if the file has no such symbol.
 struct NamedAddress {
   uint64_t address = 0;
   uint64_t size = 0;
   uint64_t end() const { return address + size; }
 };
 
-// One for each name, in their order.
+// Returns one address for each name, in the order of the names.
 std::vector<NamedAddress> find_by_name(const FileView& file,
                                        std::span<const std::string_view> names);
 

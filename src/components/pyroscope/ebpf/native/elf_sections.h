@@ -9,13 +9,13 @@
 namespace alloy::pyroscope::ebpf {
 
 struct ElfSections {
-  // False unless it is a program or library for 64-bit processors.
+  // It is false unless the file is a 64-bit program or library.
   bool is_known = false;
   Elf64_Ehdr header = {};
-  std::vector<Elf64_Shdr> sections;  // In their order.
+  std::vector<Elf64_Shdr> sections;  // The section headers, in the file's order.
 
   static ElfSections read(const FileView& file);
-  // The table with the names of a table of symbols.
+  // Returns the string table that belongs to a symbol table.
   Elf64_Shdr names_of(const Elf64_Shdr& table) const {
     return table.sh_link < sections.size() ? sections[table.sh_link] : Elf64_Shdr{};
   }

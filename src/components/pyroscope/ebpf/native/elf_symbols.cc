@@ -14,16 +14,16 @@ namespace {
 
 constexpr uint64_t symbols_at_once = 1 << 15;
 
-// An address whose function is asked for, and the one that begins last before it: of several there,
-// the largest.
+// An address to look up, and the last function that begins before it. Of several functions with the
+// same start, the largest counts.
 struct Place {
   uint64_t address = 0;
   uint64_t offset = 0;
   std::pair<uint64_t, uint64_t> extent = {};  // The start and size of the function.
-  FileView function = {};                     // Its name, with all that follows it in the file.
+  FileView function = {};                     // A view of the file from the function's name on.
 };
 
-// The places by their addresses, which differ from the offsets by where the file is loaded.
+// Converts file offsets to load addresses, and returns them sorted by address.
 std::vector<Place> places_of(const FileView& file, const Elf64_Ehdr& header,
                              std::span<const uint64_t> offsets) {
   std::vector<Place> places;
@@ -39,7 +39,7 @@ std::vector<Place> places_of(const FileView& file, const Elf64_Ehdr& header,
   return places;
 }
 
-// Notes each function at the first place behind its beginning.
+// Records each function at the first wanted address that follows its start.
 void search(std::string_view symbols, const FileView& texts, std::vector<Place>& places) {
   for (size_t at = 0; at + sizeof(Elf64_Sym) <= symbols.size(); at += sizeof(Elf64_Sym)) {
     Elf64_Sym symbol;

@@ -11,7 +11,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// A function by the offsets that it has in the file; without a name, what isn't known to be one.
+// A function's range of offsets in the file. A range without a name has no known function.
 struct FunctionInFile {
   uint64_t end = 0;  // The address after its end.
   std::string name;

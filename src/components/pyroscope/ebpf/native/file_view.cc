@@ -7,7 +7,7 @@ namespace alloy::pyroscope::ebpf {
 namespace {
 
 constexpr size_t name_piece_bytes = 256;
-constexpr size_t name_bytes_max = 1 << 16;  // No compiler comes near it.
+constexpr size_t name_bytes_max = 1 << 16;  // No compiler writes names nearly this long.
 
 }  // namespace
 

@@ -21,13 +21,13 @@ class FileView {
   FileView(const Text& text) : memory_(text), size_(memory_.size()) {}
 
   uint64_t size() const { return size_; }
-  // Ends where this one does; empty behind it.
+  // Returns a part, cut off at the end of this view. It is empty if it begins beyond that.
   FileView part(uint64_t offset, uint64_t size) const;
-  // A copy of what is there, which is shorter if the file ends before.
+  // Returns a copy of the bytes, which is shorter if the file ends before.
   std::string text(uint64_t offset, uint64_t size) const;
-  // The same up to the next zero.
+  // Returns a copy of the text up to the next zero byte.
   std::string name(uint64_t offset) const;
-  // Zeroes if not all of it is there.
+  // Reads a value, which is all zeroes if the file doesn't contain all of it.
   template <class T>
   T record(uint64_t offset) const {
     T value{};
@@ -37,10 +37,10 @@ class FileView {
   }
 
  private:
-  // Returns how many bytes there were.
+  // Returns how many bytes were read.
   size_t read(uint64_t offset, std::span<char> bytes) const;
 
-  std::string_view memory_;  // Borrowed. Used if there is no descriptor.
+  std::string_view memory_;  // Borrowed bytes, used if there is no file descriptor.
   int descriptor_ = -1;
   uint64_t begin_ = 0;
   uint64_t size_ = 0;

@@ -6,10 +6,10 @@ namespace alloy::pyroscope::ebpf {
 namespace {
 
 constexpr std::string_view kernel_part = "[vdso]";
-// Of all files. The largest programs have some 20 MiB.
+// The limit for the rules of all files together. The largest programs have some 20 MiB.
 constexpr size_t bytes_max = 256 << 20;
 
-// The kernel's part of each process is the same, and no file: the one in this process says it all.
+// The vDSO is no file, but is the same in every process, so our own copy is read.
 std::string_view own_kernel_part() {
   for (const MemoryRegion& region : regions_of(::getpid())) {
     if (region.path == kernel_part)

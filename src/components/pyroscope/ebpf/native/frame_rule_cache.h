@@ -1,4 +1,4 @@
-// The rules of the files that processes have in memory, as long as they are in use.
+// Caches the unwind rules of the files that processes have mapped, as long as they are in use.
 #pragma once
 
 #include <span>
@@ -12,7 +12,7 @@ namespace alloy::pyroscope::ebpf {
 
 class FrameRuleCache {
  public:
-  // `region` is one of the process; null: nobody knows what is there.
+  // `region` is the process's memory region at the address, or null if that is unknown.
   FrameRule find(int pid, const MemoryRegion* region, uint64_t address);
   // Gives up files that nobody has asked for since the call before the last, and those without
   // rules: maybe they couldn't be opened, as their process had just ended.

@@ -20,7 +20,7 @@ constexpr uint8_t register_plus = 0x70;
 constexpr std::array<char, 4> index_encodings = {1, 0x1b, 0x03, 0x3b};
 constexpr size_t index_header_bytes = 12;
 constexpr size_t entry_bytes = 8;
-constexpr size_t known_max = 1 << 16;  // Beyond it, the cache of a file starts over.
+constexpr size_t known_max = 1 << 16;  // A file's cache is cleared beyond this many rules.
 // No compiler comes near these limits.
 constexpr size_t instruction_bytes_max = 1 << 16;
 constexpr size_t remembered_max = 64;
@@ -77,7 +77,7 @@ size_t size_of_pointer(uint8_t encoding) {
   return sizes[encoding & 7];
 }
 
-// What functions have in common.
+// The data that several functions share (DWARF's Common Information Entry).
 struct CommonPart {
   uint64_t code_step = 1;
   int64_t data_step = 1;
@@ -175,9 +175,9 @@ class Description {
 // table needs.
 void Description::set_base(std::string_view expression) {
   constexpr char word_at = 0x06;
-  // ((instruction & 15) >= N) << 3, plus the stack pointer and 8. N follows this.
+  // The start of the DWARF expression rsp + 8 + (((rip & 15) >= N) << 3). N follows these bytes.
   constexpr std::string_view jump_table("\x77\x08\x80\x00\x3f\x1a", 6);
-  constexpr uint8_t small_number = 0x30;  // 0; those up to 31 follow.
+  constexpr uint8_t small_number = 0x30;  // DW_OP_lit0; the literals up to 31 follow.
   Numbers numbers(expression);
   const auto operation = numbers.fixed<uint8_t>();
   const int64_t offset = numbers.signed_leb();
@@ -192,70 +192,70 @@ void Description::set_base(std::string_view expression) {
   }
 }
 
-// Names of the operations are those of DWARF, in the comments. False: the rest can't be read.
+// The comments give DWARF's names of the operations. Returns false if the rest can't be read.
 bool Description::extended(uint8_t operation, Numbers& numbers) {
   switch (operation) {
-    case 0x00:  // nop
+    case 0x00:  // DW_CFA_nop
       return true;
-    case 0x05: {  // offset_extended
+    case 0x05: {  // DW_CFA_offset_extended
       const uint64_t reg = numbers.leb();
       save(reg, scaled(numbers.leb()));
       return true;
     }
-    case 0x06:  // restore_extended
+    case 0x06:  // DW_CFA_restore_extended
       restore(numbers.leb());
       return true;
-    case 0x07:  // undefined: only the outermost function has no return address.
+    case 0x07:  // DW_CFA_undefined: only the outermost function has no return address.
       if (numbers.leb() == return_address) rule_.base = FrameRule::Base::outermost;
       return true;
-    case 0x08:  // same_value
+    case 0x08:  // DW_CFA_same_value
       if (numbers.leb() == frame_pointer) rule_.frame_pointer = FrameRule::FramePointer::kept;
       return true;
-    case 0x09:  // register
+    case 0x09:  // DW_CFA_register
       numbers.leb();
       numbers.leb();
       return true;
-    case 0x0a:  // remember_state
+    case 0x0a:  // DW_CFA_remember_state
       remembered_.push_back(rule_);
       return remembered_.size() < remembered_max;
-    case 0x0b:  // restore_state
+    case 0x0b:  // DW_CFA_restore_state
       if (remembered_.empty()) return false;
       rule_ = remembered_.back();
       remembered_.pop_back();
       return true;
-    case 0x0c: {  // def_cfa
+    case 0x0c: {  // DW_CFA_def_cfa
       const uint64_t reg = numbers.leb();
       set_base(reg, static_cast<int64_t>(numbers.leb()));
       return true;
     }
-    case 0x0d:  // def_cfa_register
+    case 0x0d:  // DW_CFA_def_cfa_register
       set_base(numbers.leb(), rule_.base_offset);
       return true;
-    case 0x0e:  // def_cfa_offset
+    case 0x0e:  // DW_CFA_def_cfa_offset
       rule_.base_offset = static_cast<int32_t>(numbers.leb());
       return true;
-    case 0x0f:  // def_cfa_expression
+    case 0x0f:  // DW_CFA_def_cfa_expression
       set_base(numbers.take(numbers.leb()));
       return true;
-    case 0x10: {  // expression
+    case 0x10: {  // DW_CFA_expression
       const uint64_t reg = numbers.leb();
       save_at(reg, numbers.take(numbers.leb()));
       return true;
     }
-    case 0x11: {  // offset_extended_sf
+    case 0x11: {  // DW_CFA_offset_extended_sf
       const uint64_t reg = numbers.leb();
       save(reg, scaled(static_cast<uint64_t>(numbers.signed_leb())));
       return true;
     }
-    case 0x12: {  // def_cfa_sf
+    case 0x12: {  // DW_CFA_def_cfa_sf
       const uint64_t reg = numbers.leb();
       set_base(reg, scaled(static_cast<uint64_t>(numbers.signed_leb())));
       return true;
     }
-    case 0x13:  // def_cfa_offset_sf
+    case 0x13:  // DW_CFA_def_cfa_offset_sf
       rule_.base_offset = static_cast<int32_t>(scaled(static_cast<uint64_t>(numbers.signed_leb())));
       return true;
-    case 0x2e:  // GNU_args_size
+    case 0x2e:  // DW_CFA_GNU_args_size
       numbers.leb();
       return true;
     default:
@@ -270,17 +270,17 @@ bool Description::follow(std::string_view instructions, uint64_t target) {
     const uint8_t low = operation & 0x3f;
     uint64_t step = 0;
     switch (operation >> 6) {
-      case 1:  // advance_loc
+      case 1:  // DW_CFA_advance_loc
         step = low;
         break;
-      case 2:  // offset
+      case 2:  // DW_CFA_offset
         save(low, scaled(numbers.leb()));
         continue;
-      case 3:  // restore
+      case 3:  // DW_CFA_restore
         restore(low);
         continue;
       default:
-        if (operation == 0x02) {  // advance_loc1, 2 and 4
+        if (operation == 0x02) {  // DW_CFA_advance_loc1, followed by loc2 and loc4
           step = numbers.fixed<uint8_t>();
         } else if (operation == 0x03) {
           step = numbers.fixed<uint16_t>();
@@ -388,7 +388,7 @@ FrameRule FrameRules::look_up(uint64_t offset) const {
   numbers = Numbers(numbers.rest().substr(0, size));
   const auto common = read_common_part(at(description + 4 - numbers.fixed<uint32_t>()));
   if (!common) return {};
-  numbers.skip(4);  // The function's start, which the index has told.
+  numbers.skip(4);  // Skips the function's start, which is known from the index.
   const auto length = numbers.fixed<uint32_t>();
   if (address - function >= length) return {};
   if (common->is_signal) return {.base = FrameRule::Base::signal};

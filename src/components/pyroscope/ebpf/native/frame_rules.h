@@ -19,22 +19,22 @@ namespace alloy::pyroscope::ebpf {
 struct FrameRule {
   enum class Base : uint8_t {
     unknown,
-    stack_pointer,  // Plus `base_offset`.
-    frame_pointer,  // The same.
-    // The word at that place: functions that align their stack remember it there.
+    stack_pointer,  // The base is the stack pointer plus `base_offset`.
+    frame_pointer,  // The base is the frame pointer plus `base_offset`.
+    // The base is stored at the register plus the offset, as in functions that align their stack.
     at_stack_pointer,
     at_frame_pointer,
-    // As in the entries through which programs call libraries: the stack pointer plus 8, and from
-    // this byte of an entry on plus 16.
+    // In PLT entries, the base is the stack pointer plus 8, or plus 16 from a given byte of the
+    // entry on.
     jump_table,
-    signal,     // A signal interrupted the caller: the kernel has left all registers.
+    signal,     // A signal interrupted the caller, and the kernel has saved all registers.
     outermost,  // There is no caller.
   };
   // Where the frame pointer of the caller is.
   enum class FramePointer : uint8_t {
-    kept,      // In its register.
-    at_base,   // Plus `saved_offset`.
-    at_itself  // The same.
+    kept,      // It is still in its register.
+    at_base,   // It is saved at the base plus `saved_offset`.
+    at_itself  // It is saved at the frame pointer plus `saved_offset`.
   };
   Base base = Base::unknown;
   FramePointer frame_pointer = FramePointer::kept;
@@ -46,12 +46,12 @@ struct FrameRule {
 // Keeps a copy of the section, as the file may change.
 class FrameRules {
  public:
-  // None if the file has no such section with an index, or the copy would be larger than this.
+  // Returns nothing if the file has no indexed .eh_frame, or the copy would exceed `bytes_max`.
   static std::optional<FrameRules> read(const FileView& file, size_t bytes_max = SIZE_MAX);
 
   size_t bytes() const { return copy_.size(); }
 
-  // For an instruction, by its offset in the file.
+  // Returns the rule for the instruction at this offset in the file.
   FrameRule find(uint64_t offset);
 
  private:
@@ -61,7 +61,7 @@ class FrameRules {
     uint64_t size = 0;
   };
   FrameRule look_up(uint64_t offset) const;
-  // What lies at an address, as far as it was copied.
+  // Returns the bytes from an address on, as far as they were copied.
   std::string_view at(uint64_t address) const;
   // Pairs of where a function begins and where its description is.
   std::string_view index() const;

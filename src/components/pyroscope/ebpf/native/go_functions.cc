@@ -40,7 +40,7 @@ std::optional<GoFunctions> GoFunctions::read(const FileView& table, uint64_t tex
       functions.count_ >= (size - functions.functions_) / entry_size) {
     return std::nullopt;
   }
-  // Since Go 1.26 it isn't there any more.
+  // Since Go 1.26, the header no longer has the address of the code.
   functions.text_ = functions.number(text_at, word);
   if (functions.text_ == 0) functions.text_ = text;
   if (functions.text_ == 0) return std::nullopt;

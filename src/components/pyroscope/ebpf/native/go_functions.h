@@ -33,8 +33,8 @@ class GoFunctions {
   FileView table_;
   uint64_t text_ = 0;
   uint64_t count_ = 0;
-  uint64_t names_ = 0;      // The start of the names,
-  uint64_t functions_ = 0;  // and the functions.
+  uint64_t names_ = 0;      // The start of the names in the table.
+  uint64_t functions_ = 0;  // The start of the functions in the table.
 };
 
 }  // namespace alloy::pyroscope::ebpf

@@ -32,7 +32,7 @@ std::optional<uint64_t> base_of(const FrameRule& rule, const Registers& now,
   }
 }
 
-// The kernel has put them on the stack, in the order of `struct sigcontext`.
+// The kernel has saved the registers on the stack, in the order of `struct sigcontext`.
 std::optional<Registers> before_signal(const Registers& now, const CopiedStack& stack) {
   constexpr uint64_t registers_at = 40;
   const auto read = [&](uint64_t index) {
@@ -76,7 +76,7 @@ StackWalk walk_stack(Registers registers, const CopiedStack& stack,
   Halt halt = Halt::interrupt;
   for (size_t frames = 1;; ++frames) {
     addresses.push_back(registers.instruction);
-    // Calls return behind themselves, which may be another function already.
+    // A return address follows its call, so it may already lie in the next function.
     const FrameRule rule = find(registers.instruction - (halt == Halt::call ? 1 : 0));
     if (rule.base == Base::outermost) return {WalkEnd::outermost, registers};
     std::optional<Registers> caller;

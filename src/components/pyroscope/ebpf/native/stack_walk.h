@@ -13,7 +13,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// In the program, also while it waits for the kernel.
+// The registers of a thread in user space, even if it is currently in the kernel.
 struct Registers {
   uint64_t frame_pointer = 0;
   uint64_t stack_pointer = 0;
@@ -21,8 +21,8 @@ struct Registers {
 };
 
 struct CopiedStack {
-  uint64_t address = 0;         // Where it begins: the stack pointer.
-  std::span<const char> bytes;  // Borrowed.
+  uint64_t address = 0;         // The copy begins here, at the stack pointer.
+  std::span<const char> bytes;  // The caller owns the bytes.
 
   std::optional<uint64_t> word(uint64_t at) const {
     uint64_t value = 0;
@@ -40,13 +40,13 @@ enum class WalkEnd : uint8_t {
 
 struct StackWalk {
   WalkEnd end = WalkEnd::lost;
-  Registers last = {};  // In the last function that was found.
+  Registers last = {};  // The registers in the last function that was found.
 };
 
-// Says why a function stands still.
+// Says why a function in the stack isn't running.
 enum class Halt : uint8_t {
-  call,       // Its instruction is the one behind a call.
-  interrupt,  // Its instruction is any, and its frame may be incomplete.
+  call,       // It waits for a call, and its address is the return address.
+  interrupt,  // It was interrupted at any instruction, and its frame may be incomplete.
 };
 // Returns the caller of a function that has no rule, or nothing to follow the frame pointer.
 using FindCaller = std::function<std::optional<Registers>(const Registers&, Halt)>;

@@ -16,12 +16,12 @@ namespace {
 
 constexpr size_t perf_map_bytes_max = 64 << 20;
 
-// Also in files that are only a piece of memory.
+// JIT code lies in anonymous memory, or in files that only exist in memory (memfd).
 bool is_made_at_run_time(const MemoryRegion* region) {
   return region == nullptr || region->path.empty() || region->path.starts_with("/memfd:");
 }
 
-// Leaves out what stands between these two, with all that is nested.
+// Removes everything between `open` and `close`, including nested pairs.
 std::string without_parts(std::string_view text, char open, char close) {
   std::string rest;
   int depth = 0;
@@ -57,7 +57,7 @@ std::string demangle(std::string_view name, Demangling how) {
   if (how == Demangling::full) return plain;
   plain = without_parts(plain, '(', ')');
   if (how == Demangling::simplified) plain = without_parts(plain, '<', '>');
-  // "const" and the like behind the parameters.
+  // Removes the "const" that follows the parameters.
   if (plain.ends_with(" const")) plain.resize(plain.size() - 6);
   return plain.empty() ? std::string(name) : plain;
 }

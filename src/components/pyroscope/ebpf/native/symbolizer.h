@@ -17,7 +17,7 @@ namespace alloy::pyroscope::ebpf {
 
 enum class Demangling : uint8_t { none, simplified, templates, full };
 Demangling demangling_of(std::string_view name);
-// "shop::cart<int>::add(int)" for a name of C++ or Rust; others stay.
+// Demangles a C++ or Rust name, as in "shop::cart<int>::add(int)". Other names are unchanged.
 std::string demangle(std::string_view name, Demangling how);
 
 class Symbolizer {
@@ -35,7 +35,7 @@ class Symbolizer {
   struct Process {
     int pid = 0;
     std::vector<MemoryRegion> regions;
-    AddressNames compiled;  // At run time.
+    AddressNames compiled;  // The names of JIT-compiled functions.
   };
   // Reads the names that a compiler left for perf, if some of these addresses lie in what one has
   // made at run time. Blocks.
@@ -55,15 +55,15 @@ class Symbolizer {
 
  private:
   struct File {
-    FunctionsInFile functions;     // The functions found so far,
-    std::set<uint64_t> wanted;     // and the offsets of those that will be.
-    std::vector<uint64_t> unread;  // Those that count as nameless while the file can't be opened.
+    FunctionsInFile functions;     // The functions found so far.
+    std::set<uint64_t> wanted;     // The offsets that still have to be looked up.
+    std::vector<uint64_t> unread;  // Offsets that stay nameless while the file can't be opened.
     uint64_t used = 0;
 
-    // Null if it isn't known yet.
+    // Returns null if the function at this offset hasn't been looked up yet.
     const FunctionInFile* find(uint64_t offset) const;
   };
-  // Null if there are too many already.
+  // Returns null if too many files are cached already.
   File* file_of(const MemoryRegion& region);
   void look_up_wanted(const Process& process, const MemoryRegion& region, File& file) const;
 

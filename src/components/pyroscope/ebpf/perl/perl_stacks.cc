@@ -8,7 +8,7 @@ namespace {
 constexpr size_t perl_contexts_max = 2048;
 constexpr size_t perl_text_bytes_max = 4096;
 
-// All versions have these at the same places.
+// These offsets are the same in all versions of Perl.
 constexpr uint64_t perl_stack_contexts = 8;
 constexpr uint64_t perl_stack_outer = 16;
 constexpr uint64_t perl_stack_innermost = 32;
@@ -32,13 +32,13 @@ constexpr uint32_t perl_named_flag = 0x8000;
 
 // The first byte of a context is its kind, with flags in the upper half.
 enum PerlContext : uint8_t { perl_call = 9, perl_evaluation = 11 };
-constexpr uint8_t perl_repeated_call_flag = 0x80;  // Code in a regular expression has it.
-constexpr uint8_t perl_block_flag = 0x40;          // "eval { }" has it, which is no call.
+constexpr uint8_t perl_repeated_call_flag = 0x80;  // Marks code in a regular expression.
+constexpr uint8_t perl_block_flag = 0x40;          // Marks "eval { }", which isn't a call.
 
 }  // namespace
 
 std::optional<PerlLayout> perl_layout(int version) {
-  // The odd ones are steps in development.
+  // Odd version numbers are development releases.
   if (version < 26 || version > 44 || version % 2 != 0) return std::nullopt;
   return PerlLayout{.current_statement = version >= 34 ? 208U : 224U,
                     .context_bytes = version >= 32 ? 104U : 96U,
@@ -52,7 +52,7 @@ std::vector<PerlStacks::Call> PerlStacks::walk(uint64_t interpreter) {
   std::vector<Call> calls;
   uint64_t statement = memory_.word(interpreter + layout_.current_statement);
   uint64_t stack = memory_.word(interpreter + layout_.current_statement + 2 * sizeof(uint64_t));
-  size_t visited = 0;  // What is read may be a circle.
+  size_t visited = 0;  // The lists that are read may contain a cycle.
   for (; stack != 0; stack = memory_.word(stack + perl_stack_outer)) {
     const uint64_t contexts = memory_.word(stack + perl_stack_contexts);
     for (auto i = memory_.record<int32_t>(stack + perl_stack_innermost); i >= 0; --i) {
@@ -80,7 +80,7 @@ std::vector<ScriptFrame> PerlStacks::read(uint64_t now) {
   const std::vector<Call> calls = walk(memory_.word(variable_));
   for (const Call& call : calls) {
     auto line = line_of(call, now);
-    // The innermost context counts before it is filled.
+    // Perl counts the innermost context before filling it in, so that one may be unreadable.
     if (!line && &call != &calls.front()) return {};
     if (line) stack.push_back({std::move(line)});
   }

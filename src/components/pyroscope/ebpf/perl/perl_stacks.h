@@ -14,15 +14,16 @@ namespace alloy::pyroscope::ebpf {
 
 // Offsets within the structures, in bytes, for builds with threads, as distributions make them.
 struct PerlLayout {
-  uint32_t current_statement = 0;  // In the interpreter. The current stack is two words later.
+  // An offset in the interpreter. The current stack is two words later.
+  uint32_t current_statement = 0;
   uint32_t context_bytes = 0;
   uint32_t context_subroutine = 0;
   bool has_name_in_body = false;  // Otherwise the name of a package follows its table of symbols.
 };
-// For the second number of a version, such as 36. None if it isn't known.
+// Returns the layout for a minor version such as 36, or nothing if that is unknown.
 std::optional<PerlLayout> perl_layout(int version);
 
-// Used by one thread at a time; everything blocks, but not for long.
+// Only one thread at a time may use this class. All calls block briefly.
 class PerlStacks {
  public:
   // `interpreter` is the variable PL_curinterp.
@@ -31,16 +32,16 @@ class PerlStacks {
 
   // The innermost subroutine comes first.
   std::vector<ScriptFrame> read(uint64_t now);
-  // False once the process has ended or runs another program.
+  // Returns false once the process has ended or runs another program.
   bool is_there() { return !memory_.text(variable_, 1).empty(); }
 
  private:
   struct Call {
     uint64_t subroutine = 0;  // 0 stands for the code of a file outside of its subroutines.
-    uint64_t statement = 0;   // The one that runs in it.
+    uint64_t statement = 0;   // The statement that runs in the subroutine.
   };
   std::vector<Call> walk(uint64_t interpreter);
-  // Returns null if it is no call.
+  // Returns null if `call` isn't a valid call.
   std::shared_ptr<const ScriptFunction> line_of(const Call& call, uint64_t now);
   // Returns the body of a value, or 0 unless it has this type.
   uint64_t body_of(uint64_t value, uint8_t type);

@@ -8,7 +8,7 @@ namespace {
 constexpr size_t php_frames_max = 512;
 constexpr uint64_t php_text_bytes_max = 4096;
 
-// All versions have these at the same places.
+// These offsets are the same in all versions of PHP.
 constexpr uint64_t php_table_entries = 16;
 constexpr uint64_t php_table_count = 28;
 constexpr uint64_t php_module_interface = 4;
@@ -22,7 +22,7 @@ constexpr uint64_t php_text_type = 4;
 constexpr uint64_t php_text_length = 16;
 constexpr uint64_t php_text_data = 24;
 
-// The first byte of a function, and the type of a text.
+// The values of a function's first byte, and PHP's type tag for strings.
 enum PhpFunctionKind : uint8_t { php_built_in = 1, php_in_script = 2, php_evaluated = 4 };
 constexpr uint8_t php_type_of_text = 6;
 
@@ -36,19 +36,19 @@ std::optional<PhpLayout> php_layout(uint64_t registry, RemoteMemory& memory) {
   const uint64_t module = memory.word(memory.word(registry + php_table_entries));
   // The date of the interface for modules changes whenever the structures do.
   switch (memory.record<uint32_t>(module + php_module_interface)) {
-    case 2018'07'31:  // 7.3
+    case 2018'07'31:  // PHP 7.3
       return PhpLayout{.current_frame = 488, .function_file = 128};
-    case 2019'09'02:  // 7.4
+    case 2019'09'02:  // PHP 7.4
       return PhpLayout{.current_frame = 488, .function_file = 136};
-    case 2020'09'30:  // 8.0
-    case 2021'09'02:  // 8.1
-    case 2023'08'31:  // 8.3
+    case 2020'09'30:  // PHP 8.0
+    case 2021'09'02:  // PHP 8.1
+    case 2023'08'31:  // PHP 8.3
       return PhpLayout{.current_frame = 488, .function_file = 144};
-    case 2022'08'29:  // 8.2
+    case 2022'08'29:  // PHP 8.2
       return PhpLayout{.current_frame = 488, .function_file = 152};
-    case 2024'09'24:  // 8.4
+    case 2024'09'24:  // PHP 8.4
       return PhpLayout{.current_frame = 488, .function_file = 168};
-    case 2025'09'25:  // 8.5
+    case 2025'09'25:  // PHP 8.5
       return PhpLayout{.current_frame = 512, .function_file = 168};
     default:
       return std::nullopt;
@@ -100,7 +100,7 @@ std::shared_ptr<const ScriptFunction> PhpStacks::read_line(uint64_t function, ui
   if (name.empty() && name_address != 0) return nullptr;
   if (const uint64_t owner = memory_.word(function + php_function_class);
       owner != 0 && !name.empty()) {
-    // The name of an anonymous class goes on with its place behind a zero.
+    // The name of an anonymous class continues with its source location after a zero byte.
     const std::string class_name = text_at(memory_.word(owner + php_class_name));
     name = class_name.substr(0, class_name.find('\0')) + "::" + name;
   }

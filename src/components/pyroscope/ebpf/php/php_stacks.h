@@ -15,15 +15,15 @@ namespace alloy::pyroscope::ebpf {
 
 // Offsets within the structures, in bytes.
 struct PhpLayout {
-  uint32_t current_frame = 0;  // In the variable executor_globals.
-  uint32_t function_file = 0;  // Its first and its last line follow.
+  uint32_t current_frame = 0;  // An offset in the variable executor_globals.
+  uint32_t function_file = 0;  // The function's first and last line follow this field.
 };
 // `registry` is the variable module_registry, which is empty for the first moments of a process.
 bool has_php_modules(uint64_t registry, RemoteMemory& memory);
 // The first module tells the version. Returns nothing if that isn't known.
 std::optional<PhpLayout> php_layout(uint64_t registry, RemoteMemory& memory);
 
-// Used by one thread at a time; everything blocks, but not for long.
+// Only one thread at a time may use this class. All calls block briefly.
 class PhpStacks {
  public:
   // `globals` is the variable executor_globals, which only builds without threads have.
@@ -32,7 +32,7 @@ class PhpStacks {
 
   // The innermost function comes first.
   std::vector<ScriptFrame> read(uint64_t now);
-  // False once the process has ended or runs another program.
+  // Returns false once the process has ended or runs another program.
   bool is_there() { return !memory_.text(globals_, 1).empty(); }
 
  private:

@@ -91,11 +91,11 @@ struct DebugOffsetGroups {
 
 std::optional<PythonLayout> layout_by_debug_offsets(int minor, uint64_t runtime,
                                                     RemoteMemory& memory) {
-  constexpr uint64_t cookie = 0x7970677562656478;  // "xdebugpy"
+  constexpr uint64_t cookie = 0x7970677562656478;  // The bytes of the magic text "xdebugpy".
   constexpr DebugOffsetGroups groups_of_13{19, 28, 34, 64, 67};
   constexpr DebugOffsetGroups groups_of_14{22, 31, 39, 74, 77};
   constexpr uint64_t offset_max = 1 << 20;
-  constexpr uint32_t code_bytes_max = 4096;  // What lies between a function's parts.
+  constexpr uint32_t code_bytes_max = 4096;  // The limit for the span of a code object's fields.
   const DebugOffsetGroups at = minor == 13 ? groups_of_13 : groups_of_14;
   const auto words = memory.record<std::array<uint64_t, 81>>(runtime);
   const uint64_t version = words[1];

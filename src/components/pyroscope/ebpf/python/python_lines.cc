@@ -7,7 +7,7 @@ constexpr uint64_t code_unit_bytes = 2;
 
 int8_t signed_byte(std::string_view table, size_t at) { return static_cast<int8_t>(table[at]); }
 
-// Pairs of how many bytes and lines lie between one place and the next.
+// The table has pairs of differences, in bytes and in lines, from one entry to the next.
 int64_t line_by_differences(std::string_view table, int64_t first_line, uint64_t offset) {
   int64_t line = first_line;
   uint64_t reached = 0;
@@ -19,7 +19,7 @@ int64_t line_by_differences(std::string_view table, int64_t first_line, uint64_t
   return line;
 }
 
-// Pairs of how long a range is, and how far its line is from the one before.
+// The table has pairs of a range's length and its line's distance from the previous line.
 int64_t line_by_ranges(std::string_view table, int64_t first_line, uint64_t offset) {
   constexpr int8_t no_line = -128;
   int64_t line = first_line;
@@ -40,7 +40,7 @@ class LocationNumbers {
 
   bool has_more() const { return at_ < table_.size(); }
   uint8_t byte() { return has_more() ? static_cast<uint8_t>(table_[at_++]) : 0; }
-  // Entries begin with the only bytes that have the highest bit.
+  // Only the first byte of an entry has its highest bit set.
   void skip_entry() {
     while (has_more() && (static_cast<uint8_t>(table_[at_]) & 0x80) == 0) ++at_;
   }
@@ -60,7 +60,7 @@ class LocationNumbers {
   size_t at_ = 0;
 };
 
-// Entries that begin with their kind and how many code units they are about.
+// Each entry of this table begins with its kind and the number of code units that it covers.
 int64_t line_by_locations(std::string_view table, int64_t first_line, uint64_t offset) {
   constexpr uint8_t one_line_min = 10;
   constexpr uint8_t one_line_max = 12;

@@ -9,9 +9,9 @@
 namespace alloy::pyroscope::ebpf {
 
 enum class PythonLineTable : uint8_t {
-  differences,  // Up to 3.9.
-  ranges,       // 3.10.
-  locations,    // From 3.11 on.
+  differences,  // The format up to Python 3.9.
+  ranges,       // The format of Python 3.10.
+  locations,    // The format from Python 3.11 on.
 };
 
 // The line of an instruction, by its offset in bytes; the first line of its function if the table

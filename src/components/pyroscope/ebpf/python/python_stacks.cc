@@ -16,7 +16,7 @@ constexpr uint64_t instructions_bytes_max = 16 << 20;
 constexpr uint64_t line_table_bytes_max = 1 << 16;
 constexpr uint64_t text_length_max = 4096;
 constexpr int attempts = 3;
-// From this value on, a frame only stands for a call from C.
+// Frames with this or a higher owner value only stand for a call from C.
 constexpr uint8_t owner_is_c = 3;
 // References to objects may have marks in their lowest bits.
 constexpr uint64_t reference_mask = ~uint64_t{7};
@@ -66,7 +66,7 @@ std::optional<PythonStacks> PythonStacks::create(int minor, uint64_t runtime, Re
 
 int PythonStacks::id_of(uint64_t state) {
   if (layout_.thread_id != 0) return memory_.record<int>(state + layout_.thread_id);
-  // Only the address of the C library's description is known, which begins with its own address.
+  // Only the address of the C library's thread structure is known, so the id is read from there.
   const uint64_t handle = memory_.word(state + layout_.thread_handle);
   for (const uint64_t place : id_places) {
     const int id = memory_.record<int>(handle + place);
@@ -84,11 +84,11 @@ uint64_t PythonStacks::frame_of(uint64_t state) {
 void PythonStacks::find_states() {
   states_.clear();
   uint64_t interpreter = memory_.word(runtime_ + layout_.runtime_interpreters);
-  size_t visited = 0;  // What is read may be a circle.
+  size_t visited = 0;  // The lists that are read may contain a cycle.
   for (size_t i = 0; interpreter != 0 && i < interpreters_max; ++i) {
     uint64_t state = memory_.word(interpreter + layout_.interpreter_threads);
     for (; state != 0 && visited < states_max; ++visited) {
-      // A thread may have one for each interpreter, of which one runs.
+      // A thread may have a state in each interpreter, and the running one is preferred.
       const auto [known, is_new] = states_.try_emplace(id_of(state), state);
       if (!is_new && frame_of(state) != 0) known->second = state;
       state = memory_.word(state + layout_.thread_next);
@@ -127,7 +127,7 @@ std::vector<PythonStacks::Frame> PythonStacks::walk(uint64_t frame) {
       instruction = uint64_t{memory_.record<uint32_t>(frame + layout_.frame_instruction)} *
                     layout_.bytes_per_instruction;
     }
-    // Before the first one, there is none.
+    // A frame that hasn't run its first instruction yet has no valid offset.
     if (instruction > instructions_bytes_max) instruction = 0;
     if (!is_c) frames.push_back({code, instruction});
     frame = memory_.word(frame + layout_.frame_caller);
@@ -158,7 +158,7 @@ std::vector<ScriptFrame> PythonStacks::read(int thread, uint64_t now) {
 
 std::shared_ptr<const ScriptFunction> PythonStacks::function_at(uint64_t code, uint64_t now) {
   const auto identify = [&] {
-    // Everything that says which function it is lies between these two.
+    // All fields that identify the function lie between its first line and its line table.
     const uint64_t begin = code + layout_.code_first_line;
     return memory_.text(begin, code + layout_.code_line_table + sizeof(uint64_t) - begin);
   };

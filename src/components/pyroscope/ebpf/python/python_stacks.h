@@ -15,16 +15,17 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// Used by one thread at a time; everything blocks, but not for long.
+// Only one thread at a time may use this class. All calls block briefly.
 class PythonStacks {
  public:
-  // For the version 3.`minor`, whose variable _PyRuntime has this address. None if it is unknown.
+  // Returns nothing if Python 3.`minor` is unknown. `runtime` is the address of _PyRuntime.
   static std::optional<PythonStacks> create(int minor, uint64_t runtime, RemoteMemory memory);
 
-  // The innermost function first. Empty if the thread, given by its id here, runs none, or if it
-  // called and returned all the time while its stack was read. `now` is in nanoseconds.
+  // Returns a thread's functions, innermost first. The result is empty if it runs none, or its
+  // stack kept changing during the read. `thread` is the id in our namespace; `now` is in
+  // nanoseconds.
   std::vector<ScriptFrame> read(int thread, uint64_t now);
-  // False once the process has ended or runs another program.
+  // Returns false once the process has ended or runs another program.
   bool is_there() { return memory_.word(runtime_ + layout_.runtime_interpreters) != 0; }
 
  private:
@@ -33,7 +34,7 @@ class PythonStacks {
     uint64_t instruction = 0;
     bool operator==(const Frame&) const = default;
   };
-  // Threads without one are searched again for some samples, ever more rarely.
+  // Threads without a Python state are searched for again at some samples, ever more rarely.
   struct Thread {
     int own_id = 0;
     uint64_t misses = 0;
@@ -55,7 +56,7 @@ class PythonStacks {
   PythonLayout layout_;
   uint64_t runtime_ = 0;
   RemoteMemory memory_;
-  std::unordered_map<int, Thread> threads_;   // The key is the id here.
+  std::unordered_map<int, Thread> threads_;   // The key is the thread's id in our namespace.
   std::unordered_map<int, uint64_t> states_;  // The key is the id in the process's namespace.
   AddressCache<ScriptFunction> functions_{Trust::brief};
 };

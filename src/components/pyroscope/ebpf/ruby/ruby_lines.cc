@@ -6,14 +6,14 @@
 namespace alloy::pyroscope::ebpf {
 namespace {
 
-// Zero if it isn't there.
+// Returns the word at an offset, or zero beyond the end.
 uint64_t word_in(const std::string& text, uint64_t offset) {
   uint64_t word = 0;
   if (offset + sizeof word <= text.size()) std::memcpy(&word, text.data() + offset, sizeof word);
   return word;
 }
 
-// How many positions of the set are at or before this one.
+// Returns how many positions in the set are at or before `index`.
 uint64_t count_up_to(const std::string& positions, uint64_t index) {
   if (index < RubyLines::counted_positions) {
     constexpr uint64_t counts_in_word = 9;
@@ -26,7 +26,7 @@ uint64_t count_up_to(const std::string& positions, uint64_t index) {
       RubyLines::counts_bytes + index / RubyLines::block_positions * RubyLines::block_bytes;
   const uint64_t bit = index % RubyLines::block_positions;
   const uint64_t word = bit / 64;
-  // The count before the block, those before each of its words but the first, and the bits.
+  // A block has the count before it, the counts before each word but the first, and the bits.
   const uint64_t before = word_in(positions, block) & UINT32_MAX;
   const uint64_t counts = word_in(positions, block + 8);
   const uint64_t in_block = word == 0 ? 0 : counts >> ((word - 1) * 9) & 0x1ff;

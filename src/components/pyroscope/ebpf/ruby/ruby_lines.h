@@ -9,15 +9,15 @@
 namespace alloy::pyroscope::ebpf {
 
 struct RubyLines {
-  // How many positions there are up to each of the first ones.
+  // For each of the first 54 positions, the set stores the count up to it directly.
   static constexpr uint64_t counted_positions = 54;
   static constexpr uint64_t counts_bytes = 48;
-  // Then, for so many positions each, a block with their bits.
+  // Blocks follow, each with the bits of this many positions.
   static constexpr uint64_t block_positions = 512;
   static constexpr uint64_t block_bytes = 80;
 
   std::string positions;
-  std::vector<int32_t> lines;  // One for each position in the set.
+  std::vector<int32_t> lines;  // One line number for each position in the set.
 
   // The line of an instruction by its index; 0 if nobody knows.
   int64_t at(uint64_t index) const;

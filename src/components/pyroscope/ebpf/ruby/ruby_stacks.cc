@@ -13,7 +13,7 @@ constexpr uint64_t ruby_text_bytes_max = 4096;
 constexpr uint64_t ruby_lines_max = 1 << 16;
 constexpr uint64_t value_bytes = 8;
 
-// All versions have these at the same places.
+// These offsets are the same in all versions of Ruby.
 constexpr uint64_t context_frame = 16;
 constexpr uint64_t frame_function = 16;
 constexpr uint64_t frame_environment = 32;
@@ -38,7 +38,7 @@ class RubyFunction final : public ScriptFunction {
       : ScriptFunction(std::move(name), std::move(file)),
         lines_(std::move(lines)),
         instructions_(instructions) {}
-  // `instruction` is the address of the next one.
+  // `instruction` is the address of the instruction that runs next.
   int64_t line_at(uint64_t instruction) const override {
     const uint64_t next = (instruction - instructions_) / value_bytes;
     return lines_.at(next == 0 ? 0 : next - 1);
@@ -96,7 +96,7 @@ std::vector<ScriptFrame> RubyStacks::read(std::optional<uint64_t> stack_pointer,
   for (size_t i = 0; frame < end && i < ruby_frames_max; ++i, frame += layout_.frame_bytes) {
     const uint64_t instruction = memory_.word(frame);
     const uint64_t code = memory_.word(frame + frame_function);
-    // Functions in C have neither.
+    // Functions in C have neither an instruction nor code.
     if (instruction != 0 && code != 0) {
       auto function = function_at(code, now);
       if (!function) break;
@@ -159,7 +159,7 @@ std::string RubyStacks::text_at(uint64_t address) {
   return memory_.text(text, std::min(length, ruby_text_bytes_max));
 }
 
-// Either the path, or an array with that and the absolute one.
+// The object is either the path, or an array of the path and the absolute path.
 std::string RubyStacks::path_at(uint64_t address) {
   const uint64_t flags = memory_.word(address);
   if ((flags & type_mask) != type_array) return text_at(address);

@@ -15,27 +15,28 @@ namespace alloy::pyroscope::ebpf {
 
 // Offsets within the structures, in bytes.
 struct RubyLayout {
-  uint32_t context_in_ractor = 0;  // 0: there are no ractors.
-  uint32_t machine_stack = 0;      // Its beginning and its size, two words later; 0: unknown.
+  uint32_t context_in_ractor = 0;  // 0 if this version has no ractors.
+  uint32_t machine_stack = 0;  // The stack's start, with its size two words later; 0 if unknown.
   uint32_t frame_bytes = 0;
-  uint32_t lines = 0;  // Then their number and positions.
+  uint32_t lines = 0;  // The line table, followed by its size and its positions.
   uint32_t line_bytes = 0;
   bool has_length_before_text = false;
 };
-// For a version like "3.1.2". None if it isn't known.
+// Returns the layout for a version such as "3.1.2", or nothing if that is unknown.
 std::optional<RubyLayout> ruby_layout(std::string_view version);
 
-// Used by one thread at a time; everything blocks, but not for long.
+// Only one thread at a time may use this class. All calls block briefly.
 class RubyStacks {
  public:
   // `context` is the variable that leads to the running thread.
   RubyStacks(const RubyLayout& layout, uint64_t context, RemoteMemory memory)
       : layout_(layout), context_(context), memory_(std::move(memory)) {}
 
-  // The innermost function first. One without a function ends each call of the interpreter by
-  // itself or a function in C. Empty if another thread than that with this stack pointer runs.
+  // Returns the frames, innermost first. An entry without a function ends each call of the
+  // interpreter by itself or from C. The result is empty unless the running thread has this stack
+  // pointer.
   std::vector<ScriptFrame> read(std::optional<uint64_t> stack_pointer, uint64_t now);
-  // False once the process has ended or runs another program.
+  // Returns false once the process has ended or runs another program.
   bool is_there() { return memory_.word(context_) != 0; }
 
  private:

@@ -98,7 +98,7 @@ void V8CodeSpace::read_origin(uint64_t object, uint64_t now, V8Code& code) {
     return;
   }
   code.shared = heap_.element(origin, layout.origin_shared);
-  // Newer versions wrap it in another object.
+  // Newer versions of V8 wrap the shared function info in another object.
   if (heap_.type_of(code.shared) != layout.shared_type) code.shared = heap_.field(code.shared, 8);
   code.function = functions_.find(code.shared, now);
   if (!code.function) return;

@@ -15,13 +15,13 @@ namespace alloy::pyroscope::ebpf {
 // bytecode nor a function.
 struct V8Code : CodeRange {
   struct InlinedCall {
-    V8Position position;  // That of the call.
+    V8Position position;  // The source position of the call.
     std::shared_ptr<const ScriptFunction> function;
   };
-  uint64_t bytecode = 0;  // Only baseline code has it.
+  uint64_t bytecode = 0;  // Only baseline code has its bytecode here.
   // Offsets in the bytecode for baseline code, and positions for optimised code.
   OffsetTable origins;
-  // Only optimised code has the rest.
+  // The following members are only set for optimised code.
   uint64_t shared = 0;
   std::shared_ptr<const ScriptFunction> function;
   std::vector<InlinedCall> inlined;
@@ -32,7 +32,7 @@ struct V8Code : CodeRange {
 
 class V8CodeSpace {
  public:
-  // Both have to outlive this object.
+  // `heap` and `functions` must outlive this object.
   V8CodeSpace(V8Heap& heap, V8Functions& functions) : heap_(heap), functions_(functions) {}
 
   // The result is valid until the next call; it is null if there is no code.
@@ -48,7 +48,7 @@ class V8CodeSpace {
   V8Heap& heap_;
   V8Functions& functions_;
   CodeCache<V8Code> cache_;
-  uint64_t header_map_ = 0;  // All headers begin with it; 0 until the first one is found.
+  uint64_t header_map_ = 0;  // The first word of all code headers; 0 until one is found.
 };
 
 }  // namespace alloy::pyroscope::ebpf

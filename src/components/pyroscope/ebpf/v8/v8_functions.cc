@@ -8,7 +8,7 @@ namespace {
 constexpr uint64_t v8_source_length_max = 32 << 20;
 constexpr size_t v8_lines_max = 1 << 20;
 
-// All versions have these at the same places.
+// These offsets are the same in all versions of V8.
 constexpr uint64_t v8_script_source = 8;
 constexpr uint64_t v8_script_name = 16;
 constexpr uint64_t v8_script_line_offset = 24;

@@ -14,8 +14,8 @@ namespace alloy::pyroscope::ebpf {
 
 struct V8Script {
   std::string file;
-  int64_t first_line = 0;           // 0: the text couldn't be read.
-  std::vector<uint32_t> line_ends;  // How many characters come before each of them.
+  int64_t first_line = 0;           // 0 if the script's text couldn't be read.
+  std::vector<uint32_t> line_ends;  // The character offset of the end of each line.
 };
 
 class V8Functions {

@@ -12,7 +12,7 @@ constexpr uint64_t v8_array_bytes_max = 256 << 10;
 constexpr uint64_t v8_name_length_max = 4096;
 constexpr size_t v8_text_parts_max = 256;
 
-// All versions have these at the same places.
+// These offsets are the same in all versions of V8.
 constexpr uint64_t v8_map_type = 12;
 constexpr uint64_t v8_array_length = 8;
 constexpr uint64_t v8_array_data = 16;
@@ -80,7 +80,8 @@ bool V8Heap::visit_flat(const TextPart& part, uint32_t type,
 
 bool V8Heap::visit_text(uint64_t string, uint64_t length_max,
                         const std::function<void(char16_t)>& visit) {
-  std::vector<TextPart> parts = {{string, 0, text_length_of(string)}};  // The next one is last.
+  // A stack of the parts to visit.
+  std::vector<TextPart> parts = {{string, 0, text_length_of(string)}};
   if (parts.back().length > length_max) return false;
   for (size_t i = 0; !parts.empty() && i < v8_text_parts_max; ++i) {
     const TextPart part = parts.back();

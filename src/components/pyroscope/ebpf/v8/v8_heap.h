@@ -57,7 +57,7 @@ class V8Heap {
     uint64_t length = 0;
   };
   uint32_t text_length_of(uint64_t string);
-  // The same for a string that has its own characters.
+  // Works like visit_text() for a flat string, which has its own characters.
   bool visit_flat(const TextPart& part, uint32_t type, const std::function<void(char16_t)>& visit);
 
   V8Layout layout_;

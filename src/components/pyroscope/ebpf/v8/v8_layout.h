@@ -1,4 +1,4 @@
-// Where V8 keeps what. It tells debuggers a part of that in variables called v8dbg_*; the rest
+// The layout of V8's objects. V8 tells debuggers a part of it in variables called v8dbg_*; the rest
 // depends on its version.
 #pragma once
 
@@ -15,9 +15,9 @@ namespace alloy::pyroscope::ebpf {
 
 // Offsets are in bytes from the beginning of an object.
 struct V8Layout {
-  uint64_t version_address = 0;  // The major version is there as long as the process is.
+  uint64_t version_address = 0;  // The major version stays readable here while the process lives.
 
-  // The types of objects. Strings have all that lie below the first one.
+  // The type numbers of objects. All numbers below `first_other_type` are strings.
   uint32_t first_other_type = 0;
   uint32_t bytecode_type = 0;
   uint32_t code_type = 0;

@@ -34,7 +34,7 @@ size_t v8_bytecode_size(std::string_view bytecode, std::string_view sizes) {
 // its lowest bits, and that of the position its sign.
 OffsetTable read_v8_positions(std::string_view table, uint32_t flags) {
   OffsetTable positions;
-  int64_t offset = -1;  // This stands for the entry of the function.
+  int64_t offset = -1;  // The offset -1 stands for the function's entry.
   uint64_t position = 0;
   while (const auto step = take_v8_number(table)) {
     const auto change = take_v8_number(table);

@@ -24,8 +24,8 @@ OffsetTable read_v8_positions(std::string_view table, uint32_t flags);
 
 struct V8Baseline {
   std::string_view table;     // How much machine code each bytecode has become.
-  std::string_view bytecode;  // The caller owns all three.
-  std::string_view sizes;     // As in V8Layout.
+  std::string_view bytecode;  // The caller owns all three buffers.
+  std::string_view sizes;     // The sizes of the bytecodes, as in V8Layout.
 };
 // Returns the offset in the bytecode for each offset in the baseline code that was made of it.
 OffsetTable read_v8_baseline(const V8Baseline& baseline);

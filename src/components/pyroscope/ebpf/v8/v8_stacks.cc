@@ -8,10 +8,10 @@ constexpr size_t v8_interpreter_returns_max = 64;
 // The words of a frame lie so many bytes below its frame pointer. Optimised frames have only the
 // first two.
 enum class V8Slot : uint8_t {
-  context = 8,  // Frames of anything but a function have a number instead.
+  context = 8,  // Frames that aren't a function's have a number instead of a context.
   closure = 16,
   bytecode = 32,
-  offset = 40,  // That in the bytecode; baseline code keeps its feedback there.
+  offset = 40,  // The offset in the bytecode; baseline code keeps its feedback here.
   feedback = 48,
 };
 

@@ -78,7 +78,7 @@ class ZstdInflater final : public Inflater {
  public:
   ZstdInflater() {
     ASSERT(stream_ != nullptr);
-    constexpr int window_bits_max = 23;  // That is enough for all levels without --ultra or --long.
+    constexpr int window_bits_max = 23;  // Enough for all levels without --ultra or --long.
     ::ZSTD_DCtx_setParameter(stream_, ZSTD_d_windowLogMax, window_bits_max);
   }
   ~ZstdInflater() override { ::ZSTD_freeDStream(stream_); }
@@ -131,7 +131,7 @@ class Bzip2Inflater final : public Inflater {
 constexpr int64_t tar_block_size = 512;
 
 struct TarMember {
-  int64_t size = 0;      // This includes the header and the padding.
+  int64_t size = 0;      // The size includes the header and the padding.
   bool is_file = false;  // Other members hold long names and attributes.
 };
 
@@ -184,8 +184,8 @@ class CompressedSource final : public ByteSource {
   // Returns the end of the usable data. A possible tar header is held back until it is complete.
   int64_t ready_end() const { return std::min(window_end(), next_header_.value_or(window_end())); }
 
-  // A reader that has searched the end of a long line comes back to its beginning. It would unpack
-  // the file from its start for each such line.
+  // A reader returns to the start of a long line once it has found the end. Unless that data is
+  // kept, the file would be unpacked from its start for each such line.
   void note_step_back(int64_t position) {
     constexpr int64_t kept_behind_max = 17 << 20;
     const int64_t distance = window_end() - position;
@@ -259,7 +259,7 @@ class CompressedSource final : public ByteSource {
   const Compression compression_;
   const TarHeaders headers_;
   const Range packed_;
-  std::optional<int64_t> next_header_;  // It is empty if the data isn't a tar archive.
+  std::optional<int64_t> next_header_;  // Unset if the data isn't a tar archive.
   std::pair<int64_t, int64_t> zeros_;   // The start and end offsets of the last tar header.
   std::unique_ptr<Inflater> inflater_;
   std::string window_;  // The decompressed data from `window_begin_` on.

@@ -15,8 +15,8 @@ namespace alloy::file_tail {
 class UnpackingTurns {
  public:
   static constexpr size_t turns_max = 4;
-  // A holder that doesn't renew its turn for this long may hang on a mount, so it doesn't count. It
-  // keeps its turn, because it may also be unpacking its way to a far position.
+  // A reader that doesn't renew its turn for this long may hang on a mount, so it no longer counts
+  // towards the limit. It keeps its turn, since it may just be unpacking up to a far position.
   static constexpr Duration renewal_timeout = 30s;
 
   // Begins or renews the reader's turn. Otherwise `wake` is called when one is free for it. Waiting

@@ -63,7 +63,7 @@ class MountWatch {
 
   const System system_;
   const std::shared_ptr<Queries> queries_;
-  // look() holds it, or a second call would take the pending probes for hanging mounts.
+  // look() holds this mutex, or a second call would take the pending probes for hanging mounts.
   SerialMutex looking_;
   mutable Mutex mutex_;
   HangingMounts hanging_ GUARDED_BY(mutex_);

@@ -67,7 +67,7 @@ int64_t latest_change(const FileInfo& info) {
 // with that name may be left over from before compression was enabled.
 bool is_beside_its_original(const FoundFile& archive) {
   std::string original(split_ending(archive.path).first);
-  if (archive.path.ends_with(".s")) original.back() = 'u';  // This is the way of svlogd.
+  if (archive.path.ends_with(".s")) original.back() = 'u';  // svlogd calls the original *.u.
   if (original == archive.path) return false;
   const auto plain = open_file(original);
   if (!plain) return false;

@@ -64,7 +64,7 @@ std::string final_path_of(const std::string& path, const FileInfo& file) {
 }
 
 bool is_written_at_once(const FileInfo& file) {
-  constexpr int64_t byte_ns = 100;  // Copying is faster than this.
+  constexpr int64_t byte_ns = 100;  // Copying takes less time than this per byte.
   return file.modified_ns - file.born_ns < second_ns + file.size * byte_ns;
 }
 

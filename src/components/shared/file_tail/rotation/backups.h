@@ -13,7 +13,7 @@ namespace alloy::file_tail {
 
 struct PossibleOriginal {
   std::string path;
-  bool is_called_backup = false;  // The name says so, as app.log.bak does.
+  bool is_called_backup = false;  // The name suggests a backup, as app.log.bak does.
 };
 
 // Returns the logs to whose name something was added to get this one, longest first.

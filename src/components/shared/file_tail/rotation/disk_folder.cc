@@ -47,7 +47,7 @@ void DiskFolder::find_paths() {
   if (turn_.is_compressed()) return;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty()) return;
-  // Any file may prove the first rotated name, but only the newest can show that names changed.
+  // Any file may establish the form of rotated names, but only the newest can show that it changed.
   if (proven_name().empty()) learn_proven_name(marks);
   if (!proven_name().empty()) learn_proven_name({marks.back()});
 }
@@ -210,7 +210,8 @@ std::vector<FoundFile> DiskFolder::find_similar(int64_t after_ns, int64_t before
 }
 
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
-  // Labels that have the log too get a second copy, and those that exclude it take nothing away.
+  // A reader whose labels also read the log gets its own copy, and one whose labels exclude the log
+  // doesn't take the file away.
   const auto knows_log = [&](const std::shared_ptr<Tail>& other) {
     const PositionKey log{turn_.key.path, other->key().labels};
     return turn_.environment.is_target_key(log) || turn_.settings->leaves_out(log);
@@ -302,7 +303,7 @@ std::optional<std::string> DiskFolder::find_archive_of(const KnownFile& file) {
 }
 
 bool DiskFolder::has_archives(int64_t written_after_ns) {
-  // An older archive has only been appended to, and only counts if unpack_appended() finds a rest.
+  // An archive created before that time was only appended to, and is left to unpack_appended().
   return std::ranges::any_of(find_archives(around(), written_after_ns), [&](const Archive& each) {
     return !each.file.info.is_birth_known || each.file.info.born_ns > written_after_ns;
   });

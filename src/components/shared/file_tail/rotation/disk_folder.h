@@ -106,7 +106,7 @@ class DiskFolder final : public Folder {
   bool was_overtaken_ = false;  // A rotation has cut the last search short.
   int repeats_ = 0;
   std::string reported_neighbour_;
-  std::set<std::pair<int64_t, std::string>> other_logs_;  // Each has a birth time and a path.
+  std::set<std::pair<int64_t, std::string>> other_logs_;  // Each entry is a birth time and a path.
   std::map<uint64_t, Window> unreadable_;                 // The key is the inode.
   // Each lost file is counted once, by its mtime and unread size, which survive rename and
   // compression.

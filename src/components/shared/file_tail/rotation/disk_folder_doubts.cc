@@ -193,7 +193,7 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   for (const std::string& other : paths_)
     if (is_of_earlier_period(other, path) && is_in_inner_folder(other, context))
       inner.paths.push_back(other);
-  // An empty file leaves no trace, so the one before it counts too.
+  // An empty file can't be traced by its content, so the file before it is checked too.
   for (const ReadMark mark : marks | std::views::reverse) {
     if (mark.is_only_known() && mark != marks.back()) continue;
     if (has_gone_to(inner, mark)) return false;
@@ -304,9 +304,9 @@ bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
   return archive.packed.begin > 0;
 }
 
-// logrotate's `renamecopy` makes a rotated file after the next log, and some programs write their
-// next part under such a name. So the target of that name may have been the first to find it. Moves
-// the offset in an archive behind what that one has delivered, or is still reading.
+// Moves the offset in an archive past what another target has delivered, or is still reading. The
+// target of a rotated name may have found the file first: logrotate's `renamecopy` makes it after
+// the next log, and some programs write their next part under such a name.
 std::optional<int64_t> DiskFolder::unread_by_others(const FoundFile& text,
                                                     std::optional<int64_t> offset) {
   if (!offset) return offset;
@@ -366,8 +366,8 @@ std::optional<Window> DiskFolder::take_readable() {
   return window;
 }
 
-// No text identifies such a file. But a rotation deletes the oldest files first, so it is still
-// there if the one before it is, or if the log's first rotated files are fewer than are kept.
+// An empty file has no text to identify it. But a rotation deletes the oldest files first, so it is
+// still there if the one before it is, or if the log has fewer rotated files than are kept.
 bool DiskFolder::has_kept_empty_file(const ReadHistory& history) const {
   constexpr size_t usually_kept = 4;  // This is the default of the kubelet and of logrotate.conf.
   const KnownFile& empty = history.last();

@@ -9,7 +9,7 @@
 namespace alloy::file_tail {
 namespace {
 
-// Describes text behind any header. The bound keeps this cheap for a log that is allocated ahead.
+// Fingerprints the log's text after any header. The bound keeps this cheap for preallocated logs.
 Print sample_text(const std::string& path) {
   const auto log = open_found(path);
   if (!log) return {};
@@ -45,7 +45,7 @@ bool DiskFolder::prepare_search() {
     turn_.is_hindered = true;
     turn_.report_once("can't look for rotated files", room.error().message());
   }
-  // This comes first, because a copy only proves its name once the log has lost the text.
+  // The text is sampled first, because a copy only proves its name once the log has lost that text.
   text_at_start_ = sample_text(turn_.key.path);
   find_paths();
   // A log may be rotated faster than it is searched, and a removed target has no further turn.
@@ -69,7 +69,7 @@ bool DiskFolder::has_rotated_meanwhile() {
 
 DiskFolder::Names DiskFolder::list_names() {
   Names names{changed_ns()};
-  // The next change may get the same time.
+  // A folder time from the current clock tick is unreliable, as the next change may get the same.
   if (names.changed_ns >= now_ns()) names.changed_ns.reset();
   const RotationContext context = around();
   for (const std::string& path : paths_) {

@@ -29,7 +29,7 @@ bool FileChain::has(ReadMark mark) const {
 bool FileChain::is_written() const {
   return std::ranges::any_of(files_, [](const auto& file) {
     if (!file->is_open() || file->has_ended()) return false;
-    // If the system doesn't tell, the file stays open for as long as it grows.
+    // If writers can't be detected, the file stays open for as long as it grows.
     return has_writer(file->descriptor()).value_or(file->links() > 0);
   });
 }

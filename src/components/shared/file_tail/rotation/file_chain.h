@@ -89,7 +89,7 @@ class FileChain {
   void mark_finished(const FoundFile& copy, int64_t offset, int64_t seen_ns = 0);
 
   Turn& turn_;
-  // Stages know by this that a line goes on in the next file, even if its labels have changed.
+  // This identity tells stages that a line continues in the next file, even under other labels.
   const std::shared_ptr<const void> identity_ = std::make_shared<char>();
   std::deque<std::unique_ptr<LogFile>> files_;
   std::vector<ReadMark> finished_;

@@ -110,11 +110,11 @@ class FileTable {
 
   // A component that ends takes its metrics with it, so another one counts its last losses.
   void leave_lost_bytes(const std::string& path, uint64_t bytes);
-  // Tells, once, whether the loss that the path's marks show has been left here already.
+  // Tells, once, whether the loss that the path's marks show was passed to leave_lost_bytes().
   bool has_counted(const std::string& path);
   uint64_t take_lost_bytes() { return lost_bytes_.exchange(0); }
 
-  // See ReadEnvironment::turn_for().
+  // Returns the mutex that admits one huge batch at a time; see ReadEnvironment::turn_for().
   SerialMutex* huge_batch_turn() { return &huge_batch_turn_; }
 
  private:
@@ -133,7 +133,7 @@ class FileTable {
   SerialMutex huge_batch_turn_;
   std::atomic<uint64_t> lost_bytes_ = 0;
   std::atomic<uint64_t> departures_ = 0;
-  Mutex handover_mutex_;  // It is locked before mutex_.
+  Mutex handover_mutex_;  // Lock this mutex before mutex_.
   std::set<std::string> searched_ GUARDED_BY(handover_mutex_);
   // The folder of a former component stays closed until one of its ReadMarks::keys() is claimed.
   struct Left {
@@ -142,12 +142,13 @@ class FileTable {
     int64_t first_run_ns = 0;
     int64_t ended_ns = 0;
     std::vector<PositionKey> vanished = {};
-    std::vector<PositionKey> unchecked = {};  // Nobody has looked yet whether these have a file.
+    std::vector<PositionKey> unchecked = {};  // Targets not yet checked for having a file.
   };
   std::vector<Left> left_ GUARDED_BY(handover_mutex_);  // Older folders come first.
   mutable Mutex mutex_;
   std::set<std::string> counted_ GUARDED_BY(mutex_);
-  std::map<std::string, std::weak_ptr<ReadMarks>> ending_ GUARDED_BY(mutex_);  // By their folders.
+  // The key is the component's folder.
+  std::map<std::string, std::weak_ptr<ReadMarks>> ending_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const Section>> sections_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const TargetList>> patterns_ GUARDED_BY(mutex_);
 };

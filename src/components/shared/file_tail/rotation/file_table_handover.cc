@@ -23,7 +23,7 @@ constexpr Duration targets_skew_max = 250ms;
 // Holds one target's progress in a log. Positions from Grafana Alloy come without marks.
 struct Reading {
   const FileTable::Section* section;
-  PositionKey key;  // It is empty if positions.yml has no entry.
+  PositionKey key;  // The key is empty if positions.yml has no entry.
   std::vector<ReadMark> marks;
   int64_t position = ReadMark::unpublished;
   bool has_same_labels = false;
@@ -292,7 +292,7 @@ class Handover {
   const std::vector<TargetList> searches_;
   std::map<const FileTable::Section*, Names> names_;
   std::set<PositionKey> replaced_keys_;
-  std::map<uint64_t, ReadMark> replaced_;  // The key is the sequence.
+  std::map<uint64_t, ReadMark> replaced_;  // The key is the mark's sequence number.
 };
 
 }  // namespace
@@ -328,7 +328,8 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
   const auto running = sections();
   for (const auto& section : running)
     std::erase_if(left_, [&](const Left& left) { return left.folder == section->folder; });
-  // No log may lead to the component that this one replaces, or only later than to a new log.
+  // A component that ended about when this one began may be its predecessor even if no log shows
+  // that in time, so its first start is inherited.
   for (const Left& left : left_)
     if (std::abs(heir.section.begun_ns - left.ended_ns) <= discovery_time_max / 1ns)
       heir.section.marks->begin_with(left.first_run_ns, left.ended_ns);

@@ -13,7 +13,7 @@ namespace alloy::file_tail {
 
 // A Window is the time range in which unread rotated files may have been created.
 struct Window {
-  int64_t begun_ns = 0;  // Files created between then and `after_ns` may continue another file.
+  int64_t begun_ns = 0;  // Files created from this time to `after_ns` may continue another file.
   int64_t after_ns = 0;
   int64_t before_ns = 0;
   int64_t written_ns = 0;  // Archives whose content was last changed until then have been read.

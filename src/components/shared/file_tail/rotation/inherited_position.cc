@@ -141,7 +141,8 @@ int64_t size_rotated_before(const Inherited& position, Turn& turn, DiskFolder& f
   };
   std::vector<FoundFile> older = folder.find_similar(0, saved);
   std::erase_if(older, is_other);
-  // The youngest file was still the log then. If it has grown, all archives come before it.
+  // The newest rotated file may still have been the log at the save. If it has grown since, all
+  // archives come before it.
   const bool has_log =
       position.is_replaced && !older.empty() && older.back().info.changed_ns > saved;
   const int64_t packed_max =

@@ -35,7 +35,8 @@ class LogTraces {
 
   const RotationContext around_;
   std::vector<FoundFile> files_;
-  std::optional<std::vector<std::unique_ptr<ArchiveReader>>> archives_;  // They are opened lazily.
+  // The archives are opened lazily.
+  std::optional<std::vector<std::unique_ptr<ArchiveReader>>> archives_;
 };
 
 }  // namespace alloy::file_tail

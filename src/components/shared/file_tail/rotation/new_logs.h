@@ -16,7 +16,7 @@ class NewLogs {
   explicit NewLogs(std::string path) : path_(std::move(path)) {}
 
   Result<> add(const PositionKey& key);
-  // Returns the noted keys among wrong ones, so the caller has to look for their marks.
+  // Returns the noted keys. Some may be wrong, so the caller has to check that they have marks.
   std::vector<PositionKey> candidates() const;
 
   // A save takes the size before it collects the positions, and removes that much afterwards.

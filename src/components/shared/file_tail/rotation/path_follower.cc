@@ -28,8 +28,8 @@ bool PathFollower::start() {
   struct stat link = {};
   is_link_ = ::lstat(turn_.key.path.c_str(), &link) == 0 && S_ISLNK(link.st_mode);
   auto found = open_at_path();
-  // An earlier run may have left the archive alone. Then nobody has asked who has read its text.
-  // If a rotation has renamed it since, that is up to the target of its new name.
+  // An earlier run may have skipped the archive without checking who has read its text. If a
+  // rotation has renamed it since, that check is up to the target of its new name.
   if (turn_.is_compressed() && files_.size() == 1 && files_.last().position() == 0) {
     const KnownFile archive = files_.last().known();
     const auto renamed = folder_.find_renamed(archive.identity);
@@ -103,7 +103,8 @@ void PathFollower::follow_path() {
   }
   auto found = open_at_path();
   if (!found) return;
-  // A target that has files checks this before its search, and a removed one would end unread.
+  // Targets with files check the free descriptors before their search. A removed target skips the
+  // check, or it would end unread.
   if (last == nullptr && !turn_.state.is_retired() &&
       !check_free_descriptors(descriptor_limits().free_min)) {
     turn_.is_hindered = true;
@@ -177,7 +178,7 @@ void PathFollower::begin_first(FoundFile found) {
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
-  if (begun < folder_.now_ns()) ++begun;  // No new file can get that timestamp any more.
+  if (begun < folder_.now_ns()) ++begun;  // A past timestamp can't be that of a new file.
   const FileInfo log = found.info;
   if (!files_.add(std::move(found), start->offset, begun)) return;
   if (start->skipped_bytes > 0 && !is_archive(files_.last().descriptor())) {
@@ -190,7 +191,7 @@ void PathFollower::begin_first(FoundFile found) {
     const int64_t since = turn_.marks().new_since_ns() + 1;
     // The oldest recently rotated file may have been created long before.
     int64_t born = since;
-    // If the target is older than the log, the file before that has made it a target.
+    // If the target is older than the log, it was created for the file before that log.
     const bool is_wanted = !turn_.settings->tail_from_end && log.born_ns > created_ns_;
     for (const FoundFile& file : folder_.find_between(0, since)) {
       if (!is_clearly_rotated(name_in(file.path), folder_)) continue;
@@ -389,7 +390,7 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
     end_without_copy(last, finding);
   files_.add_all(std::move(finding.unread));
   const bool is_begun = files_.add(*std::move(found), 0, finding.begun_ns);
-  // After a kill before this, the mark still leads to the truncated file and to the copy.
+  // If a kill comes before this step, the mark still leads to the truncated file and to the copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
   // The search has left out a copy with such a name if it was still open.

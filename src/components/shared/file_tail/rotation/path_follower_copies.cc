@@ -30,7 +30,7 @@ void PathFollower::add_unseen() {
   folder_.find_paths();
   const Window window = window_after(files_.last().known(), files_.last().modified_ns(), folder_);
   if (!may_have_open_copy(files_, window, folder_)) return add_unseen(window);
-  // The first read would end these searches.
+  // Reading is held back, because the first read would end the searches for copies.
   files_.last().revoke_check();
   files_.last().doubt();
 }
@@ -89,13 +89,14 @@ void PathFollower::note_outgrown_copies() {
   folder_.find_paths();
   for (const FoundFile& copy : folder_.find_similar(last.mark().born_ns(), no_time_limit)) {
     if (copy.info.inode == last.open_inode() || !is_beginning_of(copy, last.descriptor())) continue;
-    // After a truncation, the copy has been compared with lines that nobody has read.
+    // If the log was truncated meanwhile, the copy was compared with new, unread text.
     if (!last.is_whole(inspect(last.descriptor()).value_or(FileInfo()))) return;
     const int64_t size = copy.text_size();
     const bool may_grow =
         copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
     if (may_grow || size >= last.committed()) copied_at_ = last.committed();
-    // The proof of a name can't wait for the delivery, which the truncation may follow at once.
+    // A copy that has to prove its name can't wait for the delivery, as the truncation may follow
+    // at once.
     const bool is_rotated = is_clearly_rotated(name_in(copy.path), folder_);
     if (size >= (is_rotated ? last.committed() : last.position()) || !ends_line_at(copy, size))
       continue;

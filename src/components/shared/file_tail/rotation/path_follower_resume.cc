@@ -70,7 +70,7 @@ void PathFollower::resume_rotated(std::vector<FoundFile>& rewritten, Copies& cop
   folder_.drop_listing();
 }
 
-// A rotated file goes at the next rotation, and the target of its log finds its late lines.
+// Rotated files vanish at the next rotation; their log's target finds any late lines.
 void PathFollower::give_up(LogFile& file, std::string_view why) {
   const bool is_read_archive =
       turn_.is_compressed() && !may_have_unread_archive(turn_.marks().find(turn_.key));

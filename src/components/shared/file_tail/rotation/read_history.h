@@ -18,15 +18,15 @@ struct KnownFile {
 
   int64_t position = 0;
   int64_t unsettled_bytes = 0;  // This many bytes before the position aren't acknowledged.
-  int64_t first_read_ns = 0;    // 0 means that an earlier run began it.
+  int64_t first_read_ns = 0;    // 0 means that an earlier run began reading the file.
   bool has_ended = false;
   bool is_handed_over = false;
-  bool is_unpacked = false;  // It is read from a nameless file with the text of an archive.
+  bool is_unpacked = false;  // Set for an unnamed file with the text of an archive.
   // The following fields describe the file as last seen open, perhaps in a copy without a mark.
   Inode open_inode = {};
   int64_t size = 0;
   uint64_t links = 1;
-  std::optional<Bytes> bytes = std::nullopt;  // It is only set while the file is open.
+  std::optional<Bytes> bytes = std::nullopt;  // The content, available only while the file is open.
 
   // Returns the earliest time at which the file's content can have been written.
   int64_t begun_ns() const { return identity.born_max_ns; }

@@ -17,10 +17,10 @@ namespace alloy::file_tail {
 namespace {
 
 // The first record of the file has this magic number.
-constexpr uint64_t magic = 0x31736b72616d6c61;  // "almarks1"
+constexpr uint64_t magic = 0x31736b72616d6c61;  // The bytes of the text "almarks1".
 // A log's location is stored in a record that looks free. `device` holds the path key, and
 // `inode` the location's hash. `offset` has this value and the labels of the path's target, mixed.
-constexpr uint64_t place_magic = 0x316563616c706c61;  // "alplace1"
+constexpr uint64_t place_magic = 0x316563616c706c61;  // The bytes of the text "alplace1".
 
 uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size()); }
 

@@ -106,7 +106,7 @@ class ReadMark {
  private:
   friend class ReadMarks;
   struct Record {
-    uint64_t sequence;  // It rises with each file; 0 marks a free record.
+    uint64_t sequence;  // The number rises with each file; 0 marks a free record.
     uint64_t path;      // The path and the labels are stored as hashes.
     uint64_t labels;
     uint64_t device;
@@ -284,7 +284,7 @@ class ReadMarks {
   bool is_unchanged_ = false;  // No other program has changed positions.yml.
   bool may_have_lost_power_ = false;
   int64_t opened_ns_ = 0;
-  std::atomic<bool> has_past_ = true;   // It has run before, or follows a program or a component.
+  std::atomic<bool> has_past_ = true;   // The component has run before, or has a predecessor.
   ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
   std::atomic<int64_t> first_run_ns_ = 0;
   std::atomic<int64_t> last_run_ns_ = 0;  // The run before this one ended at about this time.

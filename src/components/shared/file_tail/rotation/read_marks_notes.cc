@@ -9,9 +9,9 @@ namespace {
 // A delivered range is a record with this value as `path` and the sequence 0, so earlier releases
 // treat it as free. It spans `offset` to `print_end`. `labels` holds the sequence of its mark, and
 // `device` the path key of its mark.
-constexpr uint64_t range_magic = 0x3165676e61726c61;  // "alrange1"
+constexpr uint64_t range_magic = 0x3165676e61726c61;  // The bytes of the text "alrange1".
 // A WholeText is stored in the same way, with its bits in `head`.
-constexpr uint64_t whole_magic = 0x31656c6f68776c61;  // "alwhole1"
+constexpr uint64_t whole_magic = 0x31656c6f68776c61;  // The bytes of the text "alwhole1".
 
 }  // namespace
 
@@ -46,7 +46,7 @@ void ReadMarks::set_whole_text(ReadMark mark, WholeText text) {
   const MutexLock lock(mutex_);
   if (text.bits == 0) return free_whole_text(mark);
   const auto found = whole_texts_.find(mark.record_);
-  // On a full disk, new marks need the last records.
+  // The last free records are reserved for new marks, in case the disk is full.
   constexpr size_t reserve = 64;
   if (found == whole_texts_.end() && free_.size() <= reserve && !add_free_block()) return;
   ReadMark::Record* note = found != whole_texts_.end() ? found->second : add_note(mark);

@@ -44,7 +44,7 @@ bool is_rotation_mark(std::string_view text) {
   return has_digit(text) && text.find_first_not_of("0123456789-_.:+TZ") == text.npos;
 }
 
-// It is true for web01-20240131 and 31Jan2024, but not if an extension follows.
+// Tells whether a text has a year, as web01-20240131 and 31Jan2024 do, and no extension.
 bool has_year(std::string_view text) {
   if (text.contains('.')) return false;
   for (size_t at = text.find("20"); at != text.npos; at = text.find("20", at + 1))

@@ -276,7 +276,7 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
             begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
   };
   auto plain = folder.find_copy({.size_min = file.position, .except = at_path}, is_its_copy);
-  // A mirror's file is older than its inode, and the archive of the original may have more lines.
+  // A mirrored file's mtime precedes its birth, and the original's archive may have more lines.
   const bool is_mirrored = file.modified_ns != 0 && file.modified_ns < file.identity.born_ns;
   if (plain || !is_mirrored || file.is_unpacked || !file.is_distinctive()) return plain;
   return folder.unpack_rest(file, [&](const FoundFile& text) {

@@ -12,7 +12,7 @@ namespace {
 // A rename updates a file's ctime, but not its mtime.
 bool shows_rename(const FileInfo& info) { return info.changed_ns > info.modified_ns; }
 
-// A rename right after a write may leave no time of its own. The next file then begins at once.
+// A rename right after a write may not show in the ctime. The next file then begins at once.
 bool is_followed_at_once(const FileInfo& file, int64_t log_born_ns, Folder& folder) {
   const int64_t until = file.changed_ns + file_time_grain_ns;
   return log_born_ns <= until ||
@@ -30,7 +30,7 @@ bool is_usually_rotated(std::string_view name, const Folder& folder) {
   return is_clearly_rotated(name, folder) && !has_proven_form(name, folder);
 }
 
-// One number may be missing between those of a rotation, as it is while the files are renamed.
+// A rotation's counters may skip one number, as happens while its files are being renamed.
 constexpr int counter_step_max = 2;
 
 std::optional<Counter> counter_of(std::string_view name, const Folder& folder) {
@@ -164,8 +164,8 @@ bool RotationEvidence::is_stray(const FoundFile& file) {
   return true;
 }
 
-// Tells whether the name is the first of a row along which the last file has been moved on. The
-// rotation gives that name to the log, so it is no worker's, whoever still writes to the file.
+// Tells whether the name is the first of a numbered series along which the last file has moved. The
+// rotation gives that name to the log, so it is no worker's log, whoever still writes to it.
 bool RotationEvidence::has_pushed_last(std::string_view name) {
   const auto own = counter_of(name, folder_);
   const auto last = place() ? counter_of(place()->name, folder_) : std::nullopt;

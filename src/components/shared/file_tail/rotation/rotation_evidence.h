@@ -11,9 +11,9 @@
 
 namespace alloy::file_tail {
 
-// Tells whether the last file that was created before this time had lines to read, and was rotated
-// later. A late line hides the time of its rename, but the birth of the next log tells that too.
-// Older text may have been left out for its age, so it only counts if it `is_wanted`.
+// Tells whether `rotated`, the last file created before `time_ns`, had lines to read and was
+// rotated later. If a late write hides its rename, the next log's birth tells the time. Older text
+// may have been left out for its age, so it only counts if `is_wanted` is set.
 bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, bool is_wanted);
 
 // Applies is_clearly_rotated_name() to the names of the target.
@@ -26,7 +26,7 @@ bool has_whole_name(std::string_view name, const Folder& folder);
 bool has_small_counter(std::string_view name, const Folder& folder);
 // Tells whether a file shows no rename, and no rotation has counted up to its number.
 bool is_beyond_count(const FoundFile& file, Folder& folder);
-// Tells whether, in addition, no other rotated file has a number like it.
+// Tells whether is_beyond_count() holds, and no other rotated file has a similar number.
 bool has_lone_counter(const FoundFile& file, Folder& folder);
 
 class RotationEvidence {
@@ -45,7 +45,7 @@ class RotationEvidence {
   // This is where the rotation has put the last file.
   struct Place {
     std::string name;
-    std::optional<FileInfo> renamed = std::nullopt;  // It is not set for a copy or an archive.
+    std::optional<FileInfo> renamed = std::nullopt;  // Unset for a copy or an archive.
   };
 
   bool was_under_path(const FoundFile& file);

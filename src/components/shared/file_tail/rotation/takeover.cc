@@ -18,7 +18,7 @@ bool is_past_of(const Tail& log, const std::string& path) {
                                  log.proven_name());
 }
 
-// A pattern that leaves a log to a target with other labels leaves it its rotated files too.
+// A pattern that leaves a log to a target with other labels also leaves it the rotated files.
 std::shared_ptr<Tail> find_excluded_log(const std::string& path, const Turn& turn) {
   if (!turn.settings->leaves_out({path, turn.key.labels})) return nullptr;
   for (const std::shared_ptr<Tail>& log : turn.environment.targets_of(path))
@@ -82,7 +82,7 @@ Takeover take_over_copy(const FoundFile& copy, const Tail& log) {
 bool begins_like(const Tail& log, std::string_view beginning, int64_t written_ns) {
   const auto live = open_found(log.key().path);
   const auto mark = log.current();
-  // A first mark begins later than its text, so only a log that has changed since may be newer.
+  // A first mark postdates its text, so a copy is only too old if it predates the log's mtime too.
   if (live && mark && written_ns < std::min(mark->begun_ns(), live->info.modified_ns)) return false;
   std::string text(beginning.size(), '\0');
   return live && live->bytes().read(text.data(), text.size(), 0) > 0 && text == beginning;
@@ -111,7 +111,7 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     const FoundFile text = archive.content();
     if (text.info.size > 0 && is_copy_of_log(text, *log)) return take_over_copy(text, *log);
   }
-  // Nor does a mark know the text of a log whose target is only about to read it.
+  // No mark knows the text of a log yet if its target is only about to read it.
   const bool may_be_copy = is_past_of_a_target(turn) && log != nullptr && !archive.has_failed() &&
                            begins_like(*log, archive.beginning(), found.info.modified_ns);
   if (marks.empty() && !may_be_copy) return {.has_to_wait = archive.has_failed() && may_grow};
@@ -282,7 +282,7 @@ std::vector<ReadMark> find_marks_of_file(const FoundFile& found, const Turn& tur
   return marks;
 }
 
-// Goes on behind what the target of an excluded log has sent under its own labels.
+// Resumes after the data that the target of an excluded log has sent under its own labels.
 std::optional<Takeover> take_over_excluded(const FoundFile& found, Turn& turn) {
   const std::shared_ptr<Tail> log = turn.is_compressed() ? nullptr : find_log(turn);
   if (log == nullptr || log->key().labels == turn.key.labels) return std::nullopt;
@@ -312,7 +312,7 @@ std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Tu
   return std::nullopt;
 }
 
-// A rotation during the first search gives old files names under which that search hasn't met them.
+// A rotation during the first search renames old files, so that search misses their new names.
 bool is_old_generation(const FoundFile& found, const Turn& turn) {
   const FileInfo& info = found.info;
   const int64_t first_run = turn.marks().first_run_ns() - file_time_grain_ns;
@@ -401,7 +401,7 @@ bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn
     growth.forget_look();
     return true;
   }
-  // An old file that has waited as a copy of the log must be seen by it after the truncation.
+  // An old file that has waited as a copy must be seen by the log's target after the truncation.
   const bool is_old =
       !growth.awaits_log && found.info.changed_ns < turn.marks().new_since_ns() &&
       std::ranges::none_of(turn.marks().find_inode(found.info.inode), &ReadMark::is_possible_copy);
@@ -444,7 +444,7 @@ bool is_known_to_its_log(ReadMark file, const Turn& turn) {
   };
   if (log == nullptr) return false;
   if (std::ranges::any_of(turn.marks().find(log->key()), has_read_it)) return true;
-  // The log's target goes on in such an archive; see DiskFolder::unread_by_others().
+  // The log's target resumes in an archive with this content; see DiskFolder::unread_by_others().
   const auto has_it = [&](const Archive& archive) {
     return ArchiveReader(archive.file).has_content_of(file.identity());
   };
@@ -490,7 +490,7 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
   // they return. They are marked as finished first, in case of a kill.
   for (ReadMark& mark : marks)
     if (!mark.is_finished()) mark.set_finished();
-  // The target of an archive's temporary name has left it alone, and knows nothing of its text.
+  // The target of an archive's temporary name has skipped it, and knows nothing of its text.
   if (!marks.empty() && (marks.back().offset() > 0 || !turn.is_compressed()))
     return {.read = marks.back()};
   const bool may_be_read = turn.settings->is_compressed_target || turn.state.current();

@@ -14,8 +14,8 @@ std::string_view group_of(std::string_view api_version) {
   return api_version.contains('/') ? api_version.substr(0, api_version.find('/')) : "";
 }
 
-// These names are repeated with each kind or object, so one that is far longer than Kubernetes
-// allows is cut.
+// API names are repeated with each kind or object, so a name far longer than Kubernetes allows is
+// truncated.
 std::string read_api_name(JsonNode name) {
   constexpr size_t name_bytes_max = 512;
   return std::string(cut_at_character(name.text(), name_bytes_max));

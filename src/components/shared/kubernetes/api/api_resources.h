@@ -13,7 +13,7 @@
 namespace alloy::kubernetes {
 
 struct ApiResource {
-  std::string api_version;  // It is "v1" in the core group, and like "apps/v1" in others.
+  std::string api_version;  // "v1" in the core group, and like "apps/v1" in others.
   std::string plural;
   std::string kind;
   bool is_namespaced = false;

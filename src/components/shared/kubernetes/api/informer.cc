@@ -93,7 +93,7 @@ class Informer::Answer {
   // Returns the kind to put in the Accept header to request only metadata.
   virtual std::string_view metadata_kind() const = 0;
 
-  // These can be called from any thread.
+  // The following functions can be called from any thread.
   virtual Duration silence_max() const = 0;  // A limit of zero ends the request without an error.
   int status() const { return status_; }
   bool is_http2() const { return is_http2_; }
@@ -262,8 +262,8 @@ void Informer::pass_on(ObjectChanges changes) {
   options_.on_changes(std::move(changes));
 }
 
-// A list is only of use as a whole, and a small one is never the cause of a shortage. Neither may
-// one fail that has no more objects than the last, because only it can tell which may be freed.
+// Fails if a list exhausts the memory. Small lists never fail, as they can't cause a shortage. Nor
+// do lists without more objects than the last, since only a full list shows what can be freed.
 Result<> Informer::count_list(size_t text_bytes) {
   const uint64_t limit = program_memory_limit();
   if (!list_ || limit == 0) return {};
@@ -272,8 +272,8 @@ Result<> Informer::count_list(size_t text_bytes) {
   return fail("the list doesn't fit into the memory limit; select fewer objects");
 }
 
-// Returns an equal object that is still in use, if there is one. So a new list doesn't need the
-// memory of the former one again.
+// Returns an equal object that is still in use, if any, so that a new list shares the memory of the
+// previous list.
 ClusterObjectPointer Informer::share(ClusterObjectPointer object) {
   if (!list_) return object;
   ++list_->objects;

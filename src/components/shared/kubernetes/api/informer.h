@@ -22,10 +22,10 @@ namespace alloy::kubernetes {
 // A change of one Kubernetes object.
 struct ObjectChange {
   std::string key;
-  ClusterObjectPointer object;  // It is null if the object was deleted.
+  ClusterObjectPointer object;  // Null if the object was deleted.
   // Only watches set `is_new` and `last_state`; lists don't.
   bool is_new = false;
-  ClusterObjectPointer last_state = nullptr;  // It is set if the object is gone.
+  ClusterObjectPointer last_state = nullptr;  // Set if the object was deleted.
 };
 struct ObjectChanges {
   bool is_complete = false;  // True for a full list: objects that are missing from it were deleted.
@@ -42,7 +42,7 @@ struct Selectors {
 // How long the server may stay silent.
 struct Timeouts {
   Duration streamed_list = 20s;
-  Duration list = 70s;  // The server gives up after a minute.
+  Duration list = 70s;  // The API server's own timeout is a minute.
   // Without pings, only the end of a watch shows that its connection is alive.
   std::chrono::seconds short_watch = 30s;
   // A watch may last this much longer than the duration requested from the server.
@@ -109,11 +109,11 @@ class Informer {
     size_t text_bytes = 0;
     int64_t objects = 0;
   };
-  std::optional<ListSize> list_;  // It stays empty for readers of single pages.
-  int64_t objects_ = 0;  // The server has so many, as of the last list and the changes since.
+  std::optional<ListSize> list_;  // Unset if the caller reads single pages.
+  int64_t objects_ = 0;  // The number of objects on the server, by the last list and later changes.
   // The objects that have been passed on, by their keys. Those that nobody has kept have expired.
   std::unordered_map<std::string, std::weak_ptr<const ClusterObject>> known_;
-  size_t next_sweep_ = 0;  // At this size, the expired ones are erased.
+  size_t next_sweep_ = 0;  // At this size of known_, expired entries are erased.
   bool only_watches_ = false;
   Backoff backoff_;
   Watched watched_ = Watched::briefly;

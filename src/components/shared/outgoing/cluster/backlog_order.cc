@@ -7,20 +7,20 @@
 namespace alloy::outgoing {
 namespace {
 
-// A new owner may have begun this long before it is told of a change, as after a pause.
+// A node may start on moved work this long before it learns of the change, as after a pause.
 constexpr Duration notice_max = 5s;
 // A former owner may queue the last samples of a series this long after a change.
 constexpr Duration handover_max = 30s;
-// A younger request is simply under way, and no backlog.
+// Requests only count as a backlog once they are this old.
 constexpr Duration backlog_age_min = 2s;
 // Nodes may be this far ahead of each other, so that they don't take turns for each request.
 constexpr Duration lead_max = 1s;
-// A sender that is this close to its horizon needs news often.
+// A sender this close to the time limit of what it may send polls the other nodes often.
 constexpr Duration near_horizon = 1min;
 constexpr Duration pause_min = 20ms;
 constexpr Duration pause_max = 1s;
 constexpr Duration probe_pause = 5s;
-// A backlog that stands still for this long is the reason to look for an outage.
+// The endpoint is probed for an outage when a node's backlog makes no progress for this long.
 constexpr Duration probe_after = 10s;
 // Each node asks all others, which costs too much in a larger cluster.
 constexpr size_t nodes_max = 250;
@@ -32,7 +32,7 @@ Backlogs backlogs_of(const Sender& sender, Clock& clock) {
   return all;
 }
 
-// Returns the times of the backlogs that don't wait for the horizon.
+// Returns the oldest times of the backlogs that may be sent now.
 TenantTimes moving_of(const Backlogs& own, const TenantTimes& horizon) {
   TenantTimes moving;
   for (const auto& [tenant, backlog] : own)
@@ -57,7 +57,7 @@ TenantTimes closed_horizon() {
 
 BacklogOrder::BacklogOrder(Options options, std::shared_ptr<Sender> sender)
     : options_(std::move(options)), sender_(std::move(sender)) {
-  // Nothing tells which changes the requests of an earlier process have seen.
+  // Requests of an earlier process may span unknown cluster changes, so one change is assumed.
   changes_.push_back({INT64_MIN, to_unix_milliseconds(options_.clock.wall() + handover_max)});
   sender_->set_horizon(closed_horizon());
   following_ = options_.cluster.subscribe([this] { note_change(); });
@@ -79,7 +79,7 @@ Task<> BacklogOrder::run(std::shared_ptr<BacklogOrder> self, StopToken stop) {
       options.poll.reply(options.id, [&sender = *self->sender_, &clock = options.clock] {
         return write_backlogs(backlogs_of(sender, clock), ClusterPoll::reply_bytes_max);
       });
-  // Until then, the other nodes may just not have been found.
+  // While the ring is empty, the other nodes may just not have been found yet.
   while (options.cluster.view()->ring.names().empty())
     if (co_await options.clock.sleep(pause_min, stop) == Wake::stopped) co_return;
   TenantTimes horizon = closed_horizon();
@@ -121,7 +121,7 @@ Task<> BacklogOrder::ask_peers(TenantTimes moving) {
     if (!reply) continue;
     for (const auto& [tenant, backlog] : read_backlogs(*reply)) {
       const auto known = former.find({tenant, node});
-      // A backlog that only loses its oldest requests to a limit doesn't move.
+      // Dropping old requests because of a limit doesn't count as progress of a backlog.
       const bool stands_still =
           known != former.end() && (backlog.oldest_ms == known->second.backlog.oldest_ms ||
                                     backlog.deliveries == known->second.backlog.deliveries);
@@ -129,13 +129,13 @@ Task<> BacklogOrder::ask_peers(TenantTimes moving) {
       peers_[{tenant, node}] = {backlog, stands_still ? known->second.unchanged_since : now};
     }
   }
-  // A node with a newer backlog may be waiting for one that moves.
+  // A backlog isn't stalled if it may be waiting for an older backlog that makes progress.
   for (auto& [peer, progress] : peers_)
     if (progress.backlog.oldest_ms > (peer.tenant ? moving.of(*peer.tenant) : moving.earliest()))
       progress.unchanged_since = now;
 }
 
-// Returns the tenants of this node's backlogs that wait for one that stands still.
+// Returns the tenants whose backlog here waits for a stalled backlog on another node.
 std::vector<std::string> BacklogOrder::tenants_to_probe() const {
   std::set<std::optional<std::string>> standing;
   for (const auto& [peer, progress] : peers_)
@@ -148,7 +148,7 @@ std::vector<std::string> BacklogOrder::tenants_to_probe() const {
   return tenants;
 }
 
-// A sender that waits sends nothing that could fail, so an empty request looks for the outage.
+// A waiting sender wouldn't notice an outage, so the endpoint is probed with an empty request.
 Task<bool> BacklogOrder::is_refused(std::string tenant, StopToken stop) const {
   // A rate limit may let an empty request through.
   if (sender_->is_retrying(tenant)) co_return true;
@@ -163,7 +163,7 @@ Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
     next_probe_ = clock.steady() + probe_pause;
     if (!to_probe_.empty()) was_any_taken_ = std::exchange(is_any_taken_, false);
   }
-  // The horizon stands still meanwhile, so further tenants are left for the next call.
+  // Waiting requests aren't released while probing, so further tenants are left for the next call.
   const SteadyTime end = clock.steady() + pause_max;
   std::set<std::optional<std::string>> refused;
   for (; !to_probe_.empty() && clock.steady() < end; to_probe_.pop_back()) {

@@ -26,20 +26,20 @@ class BacklogOrder {
     ClusterPoll& poll;
     Clock& clock;
     Logger logger;
-    std::string id;  // It is the same for the senders of one endpoint on all nodes.
+    std::string id;  // Equal for the senders of one endpoint on all nodes.
   };
-  // A node whose backlog stands still for this long, while the endpoint works here, is passed.
+  // A node isn't waited for once its backlog has stalled this long while the endpoint works here.
   static constexpr Duration standstill_timeout = 1min;
 
   // The sender's queued requests wait from now on, until run() has asked the other nodes.
   BacklogOrder(Options options, std::shared_ptr<Sender> sender);
   const std::string& id() const { return options_.id; }
 
-  // It may be called again once it has returned. The other nodes get answers until the object ends.
+  // run() may be called again after it returns. Other nodes get answers while the object lives.
   static Task<> run(std::shared_ptr<BacklogOrder> self, StopToken stop);
 
  private:
-  // The time in which work may have moved.
+  // The period in which work may have moved between nodes.
   struct Change {
     int64_t from_ms = 0;
     int64_t until_ms = 0;
@@ -76,7 +76,7 @@ class BacklogOrder {
   bool has_warned_ = false;
   std::vector<std::string> to_probe_;
   SteadyTime next_probe_ = SteadyTime::min();
-  // These tell whether the endpoint has taken a probe in this round of probes, and in the last.
+  // Whether the endpoint has accepted a probe in the current round, and in the previous round.
   bool is_any_taken_ = false;
   bool was_any_taken_ = false;
   Cluster::Subscription replying_;

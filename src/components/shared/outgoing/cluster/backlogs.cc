@@ -33,7 +33,7 @@ std::string write_backlogs(const Backlogs& backlogs, size_t bytes_max) {
   for (const auto* entry : by_age) {
     const auto& [tenant, backlog] = *entry;
     text += fmt::format("{} {} ", backlog.oldest_ms, backlog.deliveries);
-    // A line for all tenants covers the newer backlogs too.
+    // A final "*" line applies to all tenants, so it covers the remaining, newer backlogs too.
     if (!tenant || tenant->contains('\n') ||
         text.size() + tenant->size() + last_line_bytes > bytes_max)
       return text + "*\n";

@@ -11,7 +11,7 @@ namespace alloy::outgoing {
 
 struct Backlog {
   int64_t oldest_ms = 0;    // When the oldest request was appended to its log.
-  uint64_t deliveries = 0;  // It changes with each request that the endpoint takes.
+  uint64_t deliveries = 0;  // Changes with each request that the endpoint accepts.
 
   bool operator==(const Backlog&) const = default;
 };

@@ -120,7 +120,7 @@ void DestinationIdentity::add_secret(std::string_view text) {
 OutputIdentity with_shared_owners(OutputIdentity destinations) {
   DestinationIdentity all;
   std::set<std::string> tenants;
-  // Equal accounts are numbered, since another may take the place of one of them.
+  // Equal accounts are numbered, so that replacing just one of them counts as a change.
   std::map<std::string, size_t> copies;
   for (DestinationIdentity each : destinations) {
     all.owners.merge(each.owners);

@@ -12,13 +12,13 @@
 
 namespace alloy::outgoing {
 
-// These choose the recipient beside its tenant and account; see owners.h.
+// Names that select the recipient in addition to its tenant and account; see owners.h.
 using Owners = std::set<std::string>;
 
 // How data gets from a queue to a destination; see ways.h. It is never stored.
 struct Way {
   std::vector<uint64_t> routes;
-  bool is_alternative = false;  // Another destination of its group stands for it.
+  bool is_alternative = false;  // Another destination of its group can substitute for it.
 
   auto operator<=>(const Way&) const = default;
 };
@@ -60,10 +60,10 @@ inline constexpr const char* released_exporter_key = "exporter";
 
 struct NextOutput {
   std::string key;
-  std::vector<std::string> released_keys;  // The names that earlier releases had for its reader.
+  std::vector<std::string> released_keys;  // The names that earlier releases gave its reader.
 };
 enum class Inheritance : unsigned char {
-  // The data is in another component's folder, so names mean nothing.
+  // The data is in another component's folder, so equal endpoint names prove nothing.
   same_destination,
   // A new URL or a new secret keeps the backlog, too. Another tenant or account never does.
   same_owner,

@@ -26,7 +26,7 @@ std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>&
   std::vector<NextOutput> next;
   for (std::string& released : reader_keys_of(identities)) {
     next.push_back({keys[next.size()], outputs[next.size()].released_keys});
-    // Earlier releases told outputs that differ only in their further owners apart by their order.
+    // Earlier releases used the order to distinguish outputs that differ only in further owners.
     if (!contains(keys, released)) next.back().released_keys.push_back(std::move(released));
   }
   return next;
@@ -49,7 +49,7 @@ std::vector<std::string> keys_in(const auto& outputs) {
   return keys;
 }
 
-// The references of an earlier run may have had other values, which the mask can't find.
+// Records of an earlier run may contain former values of references, which can't be masked.
 bool may_have_unknown_values(const queue::Record& record, const StoredData& stored) {
   const std::string any(any_stored_destination);
   if (record.log == nullptr || stored.masked(any) == any) return false;
@@ -106,8 +106,8 @@ Result<> DurableQueue::open(const QueuePlace& place) {
   store_ = make_store(place.path());
   claim_folder();
   TRY(store_->open());
-  // The component may have had another label meanwhile. The backlog of that time is yet to come,
-  // and belongs between these logs and the new records.
+  // The component may have run under another label in between. That backlog is taken over later,
+  // and must sort between these logs and the new records.
   if (context_.stored != nullptr && context_.stored->has_loaded()) store_->close_logs();
   if (!context_.files->is_missing(store_->folder() + new_queue_mark))
     set_age(StoredData::Claim::Age::is_new);
@@ -169,7 +169,7 @@ void DurableQueue::keep_without_owner(const std::string& key) {
   const queue::ReaderStats left = store_->waiting_for(key);
   for (const auto& log : store_->queues_of(key)) shared_.withhold_from_others(*log, key);
   if (!move_out(key) || left.records_pending == 0) return;
-  // Another component may have had the same destination all along, and takes over.
+  // Another component that already has the same destination takes the backlog over.
   if (context_.stored != nullptr) {
     context_.stored->note_orphan();
     if (!leads_to_components_ && context_.stored->has_other_owner(place_, key)) return;
@@ -187,7 +187,7 @@ void DurableQueue::keep_split_off_without_owner() {
   for (const std::string& key : std::exchange(split_off_, {})) keep_without_owner(key);
 }
 
-// A command that names other destinations than those of a backlog gives it to all of them.
+// If a command redirects a backlog to other destinations, each of them gets the whole backlog.
 SharedBacklogs DurableQueue::shared_backlogs(const StoredData::Keys& keys) const {
   const auto is_served = [&](const std::string& key) { return is_served_by(key, keys.next); };
   const bool is_redirected = context_.stored != nullptr && context_.stored->sends_by_command() &&
@@ -321,7 +321,7 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
       outlet.sender = make_sender(outputs[i], key);
     }
     const auto goes_on = [&](size_t each) { return is_served_by(keys.former[each], keys.next); };
-    // A further destination may bring back a backlog, which has to go first.
+    // An added destination may have an old backlog elsewhere, which must be sent first.
     const bool has_grown = divides_backlogs_ && !is_served_by(key, keys.former);
     outlet.is_held |= awaits_end_of_load_ &&
                       (former.empty() || has_grown || !std::ranges::all_of(former, goes_on));
@@ -338,7 +338,7 @@ std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
 void DurableQueue::stop_senders(std::vector<RunningOutlet> gone, bool led_to_components) {
   for (RunningOutlet& outlet : gone) {
     if (!outlet.stop) continue;
-    // A component that was an output may lead to another tenant by now, unlike a backend.
+    // Senders to components stop at once, since a component may lead to another tenant by now.
     if (led_to_components || !outlet.sender->has_unqueued()) {
       outlet.stop->request_stop();
     } else {

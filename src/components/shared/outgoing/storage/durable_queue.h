@@ -72,11 +72,11 @@ class DurableQueue {
     std::vector<std::string> released_keys = {};  // See NextOutput.
     uint64_t encoding = 0;                        // Outputs with the same encoding share a log.
     Logger logger = {};
-    bool is_component = false;   // It may still change the data, unlike a backend.
-    bool copies_to_all = false;  // Each of its destinations is owed the data, unlike in `failover`.
-    // When it is removed, it gets a few seconds for its backlog. Its transport must not depend on a
-    // file or another component, such as an authenticator, which may stand for another tenant by
-    // then.
+    bool is_component = false;   // A component may still change the data, unlike a backend.
+    bool copies_to_all = false;  // Every destination must get the data, unlike in `failover`.
+    // If true, a removed output gets a few seconds to send its backlog. Its transport must not
+    // depend on a file or another component, such as an authenticator, which may have changed its
+    // tenant.
     bool may_part = false;
   };
   struct Outlet {
@@ -114,7 +114,7 @@ class DurableQueue {
   // Moves the backlogs that a full disk has held up, and takes over those of components that have
   // ended. The owner calls it now and then, while nobody changes the outputs.
   void finish_moves();
-  // Sets aside what removed outputs haven't taken. The owner ends all partings after end_run().
+  // Sets aside the data that removed outputs haven't sent. Call it with `all` after end_run().
   enum class Partings : unsigned char { finished, with_new_owner, all };
   void end_partings(Partings which);
   // Returns for each outlet the log that gets its new records, and makes these logs if necessary.
@@ -143,7 +143,7 @@ class DurableQueue {
 
  private:
   struct RunningOutlet : Outlet {
-    std::optional<StopSource> stop = {};  // It is set while the sender runs.
+    std::optional<StopSource> stop = {};  // Set while the sender runs.
     bool is_held = false;
     bool may_part = false;
   };
@@ -171,14 +171,14 @@ class DurableQueue {
   std::shared_ptr<QueueStore> make_store(std::string folder) const;
   std::shared_ptr<Sender> make_sender(const Output& output, const std::string& key) const;
   void claim_folder();
-  // These six are in durable_queue_relatives.cc.
+  // The next six functions are defined in durable_queue_relatives.cc.
   void take_over_former_folders();
   void take_over_from_relatives();
   bool succeeds(const QueuePlace& relative) const;
   void take_over(const std::string& folder, const std::vector<NextOutput>& next);
   void set_age(StoredData::Claim::Age age);
   void note_if_new();
-  // These four are in durable_queue_parting.cc.
+  // The next four functions are defined in durable_queue_parting.cc.
   void keep_for_parting(std::vector<RunningOutlet>& gone, const std::string& key);
   void part_with(const std::string& key);
   void stop_held_partings();
@@ -213,7 +213,7 @@ class DurableQueue {
   bool divides_backlogs_ = false;
   bool is_new_ = false;  // See StoredData::Claim::Age.
   std::vector<Undecided> undecided_;
-  SharedBacklogs shared_;  // It describes the last change of the outputs.
+  SharedBacklogs shared_;  // How the last change of the outputs divided the backlogs.
   // These readers were split off for destinations that are gone, and have yet to be moved out.
   std::set<std::string> split_off_;
   bool awaits_end_of_load_ = false;

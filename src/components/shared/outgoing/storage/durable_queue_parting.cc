@@ -1,5 +1,5 @@
-// A backend that a change removes still gets what was accepted for it, if it takes that at once.
-// Otherwise each new tenant would leave the batch of that moment without an owner.
+// A backend that a reload removes still gets the data queued for it, if it accepts that at once.
+// Otherwise, each change of tenant would leave the current batch without an owner.
 #include <thread>
 
 #include "components/shared/outgoing/storage/durable_queue.h"
@@ -50,7 +50,7 @@ void DurableQueue::stop_held_partings() {
 }
 
 void DurableQueue::end_partings(Partings which) {
-  // The backlog has to reach a component that has got its destination before that sends anything.
+  // If another component now has the destination, it must get the backlog before it sends anything.
   const auto has_new_owner = [&](const Parting& parting) {
     return which == Partings::with_new_owner && parting.has_begun &&
            context_.stored->has_new_owner(place_, parting.key, StoredData::Among::all_items);
@@ -68,12 +68,12 @@ void DurableQueue::end_partings(Partings which) {
     (parting.run.stop_requested() ? ended : partings_).push_back(std::move(parting));
   lock.unlock();
   for (const Parting& parting : ended) {
-    parting.sender->hold();  // It mustn't open the reader again that is moved away.
+    parting.sender->hold();  // The sender must not reopen the reader that is moved away.
     if (parting.has_begun) keep_without_owner(parting.key);
   }
 }
 
-// A destination that returns gets its backlog with a new sender. Returns the keys of the others.
+// A re-added destination gets its backlog with a new sender. Returns the other removed keys.
 std::vector<std::string> DurableQueue::end_partings_with_heirs(
     const std::vector<NextOutput>& next) {
   MutexLock lock(mutex_);

@@ -36,8 +36,8 @@ void DurableQueue::set_age(StoredData::Claim::Age age) {
   if (claim_) claim_->age = age;
 }
 
-// Without the mark, a start after a kill would take the queue for an old one, which inherits
-// nothing.
+// Without the marker file, a restart after a kill would treat the queue as old, and old queues
+// inherit no backlogs.
 void DurableQueue::note_if_new() {
   if (is_new_)
     (void)context_.files->open(store_->folder() + new_queue_mark, queue::OpenMode::create);
@@ -69,9 +69,9 @@ void DurableQueue::take_over_from_relatives() {
   if (context_.stored == nullptr || context_.stored->sends_by_command() || next.empty()) return;
   orphans_seen_ = context_.stored->orphans();
   std::vector<std::string> relatives = context_.stored->relatives_of(place_.component);
-  // An item that changes gets another name. A former item may also be one that is discovered again
-  // later, so only a new writer succeeds it. A processor doesn't: its outputs may depend on the
-  // item.
+  // A foreach item that changes gets another name. But a former item may also be rediscovered
+  // later, so only a new writer inherits its backlog. A processor doesn't, as its outputs may
+  // depend on the item.
   MutexLock lock(mutex_);
   const bool is_new = claim_ && claim_->age != StoredData::Claim::Age::is_old;
   lock.unlock();

@@ -161,7 +161,7 @@ Result<> DurableQueue::sync() {
   if (!options_.flush) return {};
   if (!is_synced_) options_.flush();
   for (const auto& log : store_->logs()) {
-    // Without a folder, sources wait for the backend, so no position covers what is in the log.
+    // A log without a folder needs no sync: sources wait for the backend before saving positions.
     if (auto synced = log->sync(); !synced && log->check_folder()) {
       context_.logger.warn("can't sync a queue", {{"err", synced.error()}});
       return synced;

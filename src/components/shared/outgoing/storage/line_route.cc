@@ -13,7 +13,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// An entry with this name has a tenant of a stage, and the number of its writer as the account.
+// An entry with this name holds a tenant set by a stage; its account is the writer's number.
 constexpr const char* stage_name = "~stage";
 
 LineRoute::Writers writers_in(const OutputIdentity& all) {

@@ -38,15 +38,14 @@ class LineRoute {
   // be able to forward lines during the call.
   void announce(const Next& next) const;
   void set(Next next);
-  // Beside the writers, the result has an entry for each tenant that a stage sets for one of them.
+  // Returns the writers, plus an entry for each tenant that a stage sets for a writer.
   OutputIdentity destinations() const;
   // Returns each writer with the tenants that stages set for it.
   using Writers = std::map<DestinationIdentity, std::set<std::string>>;
   Writers writers() const;
   // Returns the destinations in the form in which they are stored; see has_replacement().
   std::string key() const;
-  // Tells whether another destination has taken the place of one in a stored key. An empty one is
-  // unknown.
+  // Tells whether a destination in a stored key has been replaced. An empty key means unknown.
   bool replaces(const std::string& former_key) const;
 
  private:

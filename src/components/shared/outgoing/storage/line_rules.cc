@@ -10,7 +10,8 @@ namespace alloy::outgoing {
 
 std::string digest_of_rule(const Schema& schema, const void* rule) {
   std::string text;
-  (void)append_body_json(text, schema, rule);  // The text before an infinite number will do.
+  // An infinite number ends the JSON early, but the text before it will do.
+  (void)append_body_json(text, schema, rule);
   return sha256_hex(text);
 }
 
@@ -21,7 +22,7 @@ void LineRules::replace(RuleDigests own, Links next) {
   own_ = std::move(own);
   next_ = std::move(next);
   lock.unlock();
-  // Later batches notice the change by themselves, so the pause needn't last.
+  // The pause only waits for batches in flight, since later batches notice the change themselves.
   if (!keeps_all && readers_ != nullptr) (void)readers_->pause();
 }
 

@@ -49,7 +49,7 @@ class LineRules {
   using Links = std::set<std::weak_ptr<const LineRules>, std::owner_less<>>;
   void replace(RuleDigests own, Links next);
 
-  LogReaders* const readers_;  // It is null without a program.
+  LogReaders* const readers_;  // Null if the component runs standalone.
   mutable Mutex rules_mutex_;
   RuleDigests own_ GUARDED_BY(rules_mutex_);
   Links next_ GUARDED_BY(rules_mutex_);

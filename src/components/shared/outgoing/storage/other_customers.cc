@@ -16,8 +16,8 @@ bool has_been_unowned(const QueueContext& context, const std::string& component_
 
 }  // namespace
 
-// The folder of a component in a module is also without an owner while that module is switched off
-// or hasn't come yet, so the mark only proves a removal outside of modules.
+// A folder also has no owner while its component's module is disabled or not loaded yet, so only
+// outside of modules does that prove a removal.
 bool was_removed(const QueueContext& context, const QueuePlace& place) {
   return !context.component_id.contains('/') && has_been_unowned(context, place.component);
 }
@@ -44,7 +44,7 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
       next.account.empty() && next.secret != destination_of_reader(former).secret;
   bool is_found = context.stored->has_former_owner(place, heir);
   std::vector<std::string> relatives = context.stored->relatives_of(place.component);
-  // An item that isn't running may only be late, and needn't have given its address up.
+  // A foreach item that isn't running may only be late, and may still own its address.
   if (is_new_token)
     std::ranges::move(context.stored->relatives_across_items(place.component),
                       std::back_inserter(relatives));

@@ -9,15 +9,15 @@
 
 namespace alloy::outgoing {
 
-// The folder with the backlog of a removed output is named like a component, with this and a hash
-// after its label. No label has a dash.
+// The backlog of a removed output is kept in a folder named after the component, plus this infix
+// and a hash. The name can't collide, since no label has a dash.
 inline constexpr std::string_view removed_output_mark = "-removed-";
 
 struct QueuePlace {
   std::string component;                 // The component's data folder.
   std::string inner;                     // The queue's folder within that: "queue/logs".
   std::string stored = {};               // The folder that the user has chosen instead, if any.
-  std::vector<std::string> former = {};  // Earlier releases had the queue's data there.
+  std::vector<std::string> former = {};  // The queue's folders in earlier releases.
 
   std::string own() const { return component + "/" + inner; }
   std::string path() const { return stored.empty() ? own() : stored; }

@@ -15,7 +15,7 @@ namespace alloy::outgoing {
 namespace {
 
 constexpr const char* parked_mark = "/parked";
-// So many numbers stay free for the logs that come before a parked one.
+// This many log numbers stay free for logs that must sort before a parked log.
 constexpr uint64_t parking_gap = 1000;
 
 struct LogName {
@@ -174,8 +174,9 @@ std::set<std::string> QueueStore::pass_on(
         log->remove_reader(key);
       log->withhold(key, std::move(withheld));
       if (log->has_reader(key)) continue;
-      // A renamed reader keeps its handle, so its sender can finish what is under way. But what one
-      // of several former senders finishes hasn't reached the destinations of the others.
+      // A renamed reader keeps its handle, so its sender can finish requests in flight. Merged
+      // readers get a new handle, since one sender's requests don't reach the destinations of the
+      // others.
       const bool is_renamed = heirs[slowest] == 1 && former.size() == 1;
       is_renamed ? log->rename_reader(slowest, key) : log->add_reader(key, slowest);
     }
@@ -230,7 +231,7 @@ bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys)
   for (const std::string& key : entry.log->reader_keys()) {
     if (!contains(keys, key)) return false;
   }
-  // The backlog of a newcomer may still come from another folder, and be younger than this log.
+  // A new reader may still get a backlog from another folder that is younger than this log.
   const auto is_reader = [&](const std::string& key) { return entry.log->has_reader(key); };
   if (entry.is_closed || (entry.has_had_readers && !std::ranges::all_of(keys, is_reader)))
     return false;

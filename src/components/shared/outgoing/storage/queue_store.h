@@ -19,7 +19,7 @@
 
 namespace alloy::outgoing {
 
-// A queue has this file if it has stored data before it could look for the backlogs of others.
+// A queue has this file if it stored data before it could look for backlogs to inherit.
 inline constexpr const char* new_queue_mark = "/new";
 
 // The class is thread-safe.
@@ -101,7 +101,7 @@ class QueueStore {
   bool suits(const Entry& entry, const std::vector<std::string>& keys) const REQUIRES(mutex_);
 
   const Options options_;
-  Result<> unopened_;                               // Only open() sets it.
+  Result<> unopened_;                               // Set only by open().
   std::atomic<uint64_t> parked_from_ = UINT64_MAX;  // The number of the first parked log.
   mutable Mutex mutex_;
   std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The entries are sorted by number.

@@ -8,7 +8,7 @@
 
 namespace alloy::outgoing {
 
-// Silent readers haven't noticed the last load, and the next one may remove their targets.
+// Idle readers haven't followed the last load yet, and the next load may remove their targets.
 SourceRoute::SourceRoute(const Services& services)
     : stored_(services.find<StoredData>()), readers_(services.find<LogReaders>()) {
   if (readers_ == nullptr) return;
@@ -35,7 +35,7 @@ void SourceRoute::set_receivers(std::vector<LogsReceiverPointer> receivers, Pend
   follow();
 }
 
-// Targets become pending during a load, so they have to be looked at second.
+// Targets become pending during a load, so pending_ must be checked after is_loading().
 bool SourceRoute::is_undecided() const {
   return stored_ != nullptr && (stored_->is_loading() || pending_.use_count() > 1);
 }
@@ -79,7 +79,7 @@ Result<> SourceRoute::pass(const std::string& owner, const LogBatch& batch) {
   return fanout_.receive(batch);
 }
 
-// A target leaves before its source follows a new route, so it has to be looked at second.
+// A target leaves before its source follows a new route, so last_owner_ must be read second.
 LineOwner ReaderRoute::owner() const {
   LineOwner present = source_.owner();
   const MutexLock lock(mutex_);
@@ -98,7 +98,7 @@ Task<Result<LineOwner>> ReaderRoute::await_owner(StopToken stop) const {
 }
 
 void ReaderRoute::leave(Cause cause) {
-  // Every route counts as a replacement of this one.
+  // A placeholder owner that matches no route, so every route counts as a replacement.
   static const LineOwner nobody =
       std::make_shared<std::string>(reader_key_of({{.tenant = "~nobody"}}));
   const SourceRoute::Followed followed = source_.follow();

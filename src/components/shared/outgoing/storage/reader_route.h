@@ -23,15 +23,15 @@ using LineOwner = std::shared_ptr<const std::string>;
 // A source keeps this until its readers match the targets of a reload: those of removed targets
 // have called ReaderRoute::leave(), and the others have their new labels.
 using PendingTargets = std::shared_ptr<const void>;
-// A source passes this if it never reads on for arguments that it no longer has.
+// A source passes this if its readers never continue with outdated arguments.
 inline constexpr PendingTargets* no_targets = nullptr;
 
-// The way out of a log source. It is thread-safe.
+// The route from a log source to its receivers. It is thread-safe.
 class SourceRoute {
  public:
   explicit SourceRoute(const Services& services = {});
 
-  // During a load, it sets `pending`. `change` may reroute what lies behind the receivers.
+  // Sets `pending` if a load is running. `change` may reroute the pipeline behind the receivers.
   void set_receivers(std::vector<LogsReceiverPointer> receivers, PendingTargets* pending,
                      const std::function<void()>& change = nullptr);
   // A source whose deliveries may outlive it calls this at its end. They end under the locks of
@@ -41,7 +41,7 @@ class SourceRoute {
   bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
   RuleDigests rules() const { return way_.rules_on_the_way(); }
 
-  // Returns whom lines belong to that are read now, or null if the readers have to wait.
+  // Returns the owner of the lines that are read now, or null if the readers have to wait.
   LineOwner owner();
   // Refuses the batch while the readers have to wait, or if its owner has been replaced.
   Result<> pass(const std::string& owner, const LogBatch& batch);
@@ -51,7 +51,7 @@ class SourceRoute {
 
   // Tells whether the readers may be those of a former configuration.
   bool is_undecided() const;
-  // Tells whether they wait for that reason, because a destination or a rule has been replaced.
+  // Tells whether readers wait for a reload's targets because a destination or rule was replaced.
   bool awaits_targets() { return follow().is_replaced; }
 
  private:
@@ -63,17 +63,18 @@ class SourceRoute {
   };
   Followed follow();
 
-  const StoredData* const stored_;  // These two are null without a program.
+  const StoredData* const stored_;  // Null if standalone, like readers_.
   LogReaders* const readers_;
-  const PendingTargets pending_ = std::make_shared<char>();  // The source holds its copies.
+  // A source holds a copy while its targets are pending.
+  const PendingTargets pending_ = std::make_shared<char>();
   LogsFanout fanout_;
   LineRoute route_{nullptr};   // No component is in front of a source.
   LineRules way_{Services()};  // set_receivers() pauses the readers by itself.
   Mutex mutex_;
   std::vector<LogsReceiverPointer> receivers_ GUARDED_BY(mutex_);
   LineOwner owner_ GUARDED_BY(mutex_) = std::make_shared<std::string>();
-  RuleDigests rules_ GUARDED_BY(mutex_);  // They change together with the owner.
-  // The owner is the present key as long as StoredData has this version of the destinations.
+  RuleDigests rules_ GUARDED_BY(mutex_);  // Changes together with owner_.
+  // owner_ is up to date as long as StoredData has this version of the destinations.
   std::optional<uint64_t> version_ GUARDED_BY(mutex_);
   std::optional<SteadyTime> waiting_since_ GUARDED_BY(mutex_);
   std::shared_ptr<void> subscription_;
@@ -89,8 +90,8 @@ class ReaderRoute {
   LineOwner owner() const;
   // Waits for owner(). Only a stop makes it fail.
   Task<Result<LineOwner>> await_owner(StopToken stop) const;
-  // The target is gone, so the rest of its log never follows to another tenant.
-  // If the user may have removed it, it is also cut off by a rule that goes in the same reload.
+  // Notes that the target is gone, so that the rest of its log never goes to another tenant. If the
+  // user may have removed it, reading also stops if the same reload removes a rule.
   enum class Cause : unsigned char { has_ended, may_be_unwanted };
   void leave(Cause cause = Cause::has_ended);
   void come_back();

@@ -38,7 +38,7 @@ class SampleRoute {
   OutputIdentity destinations() const;
 
  private:
-  StoredData* const stored_;  // It may be null.
+  StoredData* const stored_;  // May be null.
   mutable Mutex mutex_;
   std::vector<MetricsReceiverPointer> receivers_ GUARDED_BY(mutex_);
 };

@@ -21,8 +21,8 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
 // data that a processor still holds may go to any other successor.
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next);
 
-// Returns destinations of which any may get the whole backlog, as the levels of `failover` do. All
-// of them count as replaced if a tenant changes, or if any account takes the place of another.
+// Links destinations of which any may get the whole backlog, like the levels of `failover`. All of
+// them then count as replaced if any tenant changes or any account is replaced.
 OutputIdentity with_shared_owners(OutputIdentity destinations);
 
 // These functions return a placeholder for a tenant or account whose file is missing or empty. Data
@@ -49,7 +49,7 @@ OutputIdentity destinations_of_reader(std::string_view key);
 DestinationIdentity destination_of_reader(std::string_view key);
 
 // A stored destination may contain values of references that only an earlier run knew, so they
-// can't be masked one by one. If the mask replaces this text, the whole destination is hidden.
+// can't be masked one by one. A mask that replaces this test string hides the whole destination.
 inline constexpr std::string_view any_stored_destination = "any stored destination";
 // Returns what the log may say about a reader. `stored` may be null.
 std::string shown_reader(const StoredData* stored, std::string_view key);

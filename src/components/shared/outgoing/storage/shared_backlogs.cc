@@ -60,7 +60,7 @@ OutputIdentity changed_destinations(const std::vector<std::string>& keys,
   return {all.begin(), all.end()};
 }
 
-// The writers behind otelcol.exporter.loki or .prometheus end in its name.
+// The name of a writer behind otelcol.exporter.loki or .prometheus ends with the exporter's name.
 std::string_view exporter_of(const DestinationIdentity& destination) {
   return std::string_view(destination.name).substr(destination.name.rfind(' ') + 1);
 }
@@ -77,8 +77,8 @@ SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
   for (const DestinationIdentity& each : before) keys.push_back(reader_key_of({each}));
   for (const DestinationIdentity& each : after) outputs.push_back({reader_key_of({each}), {}});
   auto heirs = find_heirs(keys, outputs, Inheritance::same_owner);
-  // The standby of two failovers appears twice, with the owners of each. Earlier releases had it
-  // once.
+  // A standby shared by two failovers appears twice, with the owners of each. Keys stored by
+  // earlier releases list it once.
   for (size_t heir = 0; heir < after.size(); ++heir) {
     if (std::ranges::any_of(heirs, [&](const auto& each) { return contains(each, heir); }))
       continue;
@@ -100,7 +100,7 @@ SharedBacklogs::SharedBacklogs(const std::vector<std::string>& former,
       with_totals.insert(exporter_of(before[i]));
     }
   }
-  // Spans and logs reach these writers as totals, in which a backlog that returns would count
+  // These writers get totals computed from spans and logs, so a returning backlog would count
   // twice.
   for (const DestinationIdentity& each : left)
     if (!with_totals.contains(exporter_of(each))) gone_.insert(number_of(each));
@@ -116,7 +116,7 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
     const queue::Log& log, const std::string& heir, const std::vector<std::string>& former) const {
   std::vector<queue::Withheld> withheld;
   if (next_.empty()) {
-    // An exporter only has marks in the log that it has got from a removed processor.
+    // An exporter only withholds records in a log that it has inherited from a removed processor.
     const auto from = numbers_in(former.front());
     const auto to = numbers_in(heir);
     if (from.size() == 1 && to.size() == 1 && !log.withheld_by(former.front()).empty())
@@ -143,7 +143,7 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
   // If such a destination returns, it gets these records from its own reader.
   for (const uint64_t number : gone_) until[number] = log.end();
   for (const uint64_t number : numbers_in(heir)) {
-    // A destination that is only added gets what waits, since routes may now lead it there.
+    // A newly added destination gets the backlog too, since routes may now lead the data there.
     if (!predecessors_.contains(number) && !replacements_.contains(number) &&
         !until.contains(any_newcomer))
       continue;
@@ -190,8 +190,8 @@ void SharedBacklogs::withhold_from_others(queue::Log& log, const std::string& ke
   if (own.empty() || next_.empty() || log.position_of(key) == log.end()) return;
   std::vector<queue::Withheld> withheld = log.withheld_by(key);
   std::set<uint64_t> others = next_;
-  // Among several destinations, a new route may be the only way for a part of the backlog. And the
-  // writers behind an exporter's input look like newcomers if only its name was stored.
+  // With several destinations, part of the backlog may only have a new one as its route. Also, the
+  // writers behind an exporter's input look new if only the input's name was stored.
   const DestinationIdentity first = destination_of_reader(key);
   if (own.size() == 1 && !(first.address.empty() && first.name.ends_with(".input")))
     others.insert(any_newcomer);

@@ -16,9 +16,9 @@
 
 namespace alloy::outgoing {
 
-// Records may bring marks from a queue further up, and those keep the number that a destination had
-// then. So a reader lists an alias among what it withholds when a destination gets another number,
-// as with a new address or token. An alias consists of a half of each number.
+// Records from an upstream queue name destinations by the numbers that they had then. So when a
+// destination's number changes, as with a new address or token, a reader also withholds by an
+// alias. The alias combines one half of the old number with one half of the new one.
 constexpr uint64_t alias_of(uint64_t former, uint64_t present) {
   return (former & ~uint64_t{UINT32_MAX}) | (present & UINT32_MAX);
 }
@@ -44,8 +44,8 @@ class SharedBacklogs {
   std::string split_off(queue::Log& log, const std::string& former) const;
   // Nothing is split off a reader that only has the batch that was being gathered.
   void leave_undivided(const std::string& former) { undivided_.insert(former); }
-  // Keeps a backlog that loses its owner from the remaining destinations, since it may return to
-  // an output that leads to them too.
+  // Withholds an ownerless backlog from the remaining destinations, since it may return to an
+  // output that leads to them too.
   void withhold_from_others(queue::Log& log, const std::string& key) const;
 
  private:

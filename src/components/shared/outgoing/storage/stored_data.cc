@@ -24,7 +24,8 @@ std::string without_items(const std::string& family) {
   return family.substr(0, family.find("/foreach_"));
 }
 
-// Tells whether the families differ in their items at most. Destinations may pass between them.
+// Tells whether two families differ at most in foreach items, so destinations may pass between
+// them.
 bool is_kin(const std::string& family, const std::string& other) {
   return without_items(family) == without_items(other);
 }
@@ -133,7 +134,7 @@ void StoredData::list_folders(const std::string& module_folder) {
     const std::string& folder = entry->path().native();
     const std::string family = family_of(folder);
     folders_[family].push_back(folder);
-    // The items that run are left out, or each of many new writers would look at all the others.
+    // Running foreach items are left out, or each of many new writers would examine all the others.
     const auto claim = claims_.lower_bound(folder + "/");
     const bool runs = claim != claims_.end() && claim->first.starts_with(folder + "/");
     if (family != without_items(family) && !runs)
@@ -189,7 +190,7 @@ void StoredData::end_load() {
   has_loaded_ = true;
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
-  loads_ = 0;  // This keeps a queue from starting to wait for a last step that it has missed.
+  loads_ = 0;  // Reset first, so that no queue starts to wait for the last step after missing it.
   settle(Settling::take_over_backlogs);
   const MutexLock lock(mutex_);
   for (const auto& [folder, claim] : claims_) claim->keys_before_load_.reset();

@@ -26,9 +26,10 @@ enum class Settling : unsigned char { name_outputs, give_up_backlogs, take_over_
 class StoredData final : public LoadObserver {
  public:
   struct Options {
-    std::string path;        // --storage.path
-    bool is_synced = false;  // --storage.fsync
-    // `alloy tools storage send` runs the program, so a backlog goes where the user has said.
+    std::string path;        // The value of --storage.path.
+    bool is_synced = false;  // The value of --storage.fsync.
+    // True under `alloy tools storage send`, where a backlog goes to the destination that the user
+    // names.
     bool sends_by_command = false;
     std::function<std::string(std::string)> mask = nullptr;
   };
@@ -64,7 +65,7 @@ class StoredData final : public LoadObserver {
     friend class StoredData;
     std::atomic<bool> has_ended_ = false;
     std::atomic<bool> is_settled_ = false;
-    SerialMutex mutex_;  // It is held while one of the callbacks runs.
+    SerialMutex mutex_;  // Held while one of the callbacks runs.
     const std::function<Result<>()> sync_;
     const std::function<void(Settling)> settle_;
     const std::function<bool()> is_outdated_;
@@ -82,7 +83,7 @@ class StoredData final : public LoadObserver {
 
   // Returns the other folders of this kind of component, also those in other modules.
   std::vector<std::string> relatives_of(const std::string& component_folder);
-  // Returns those in former items of any foreach, and for a component in an item also those
+  // Returns related folders in former foreach items, and for a component in an item also those
   // outside.
   std::vector<std::string> relatives_across_items(const std::string& component_folder);
   void note_new_folder();
@@ -114,8 +115,8 @@ class StoredData final : public LoadObserver {
                             const DestinationIdentity& next) const;
   // Tells whether another pipeline's destination has taken the place of one in `former`.
   bool changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const;
-  // Tells whether the queue at `place` stands for the processor that has left a backlog in the
-  // folder `former`. It must be new, and no new one may have a nearer id. Several may tie.
+  // Tells whether the queue at `place` inherits the backlog that a processor left in the folder
+  // `former`. The queue must be new, and no other new queue may have a more similar id; ties count.
   bool is_successor(const QueuePlace& place, std::string_view former, const std::string& key) const;
   // Returns the names of the readers in a component's queues.
   std::set<std::string> reader_keys_in(std::string_view component_id) const;
@@ -139,7 +140,8 @@ class StoredData final : public LoadObserver {
   bool sends_by_command() const { return options_.sends_by_command; }
   // Returns the folder in which senders note the requests that have crashed the program.
   std::string crash_folder() const { return options_.path + "/crashes"; }
-  // Puts references back in place of their values, which a later run may no longer know.
+  // Replaces the values of references in the text with the references, since a later run may no
+  // longer know the values.
   std::string masked(const std::string& text) const {
     return options_.mask ? options_.mask(text) : text;
   }
@@ -159,13 +161,13 @@ class StoredData final : public LoadObserver {
   std::atomic<int> sync_demands_ = 0;
   std::atomic<uint64_t> destinations_version_ = 0;
   std::atomic<uint64_t> orphans_ = 0;
-  SerialMutex loads_mutex_;  // Is held while a load begins or ends.
+  SerialMutex loads_mutex_;  // Held while a load begins or ends.
   std::atomic<int> loads_ = 0;
   std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
   std::multiset<std::string> logins_before_load_ GUARDED_BY(mutex_);
-  // The folders of each family, and those of each block in former items. It is empty when they have
-  // to be listed again.
+  // Caches the folders of each family, and of each block in former foreach items. The map is empty
+  // when they have to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
   mutable std::multimap<std::string, std::shared_ptr<Claim>> claims_ GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<std::function<bool()>>> line_holders_ GUARDED_BY(mutex_);

@@ -31,7 +31,7 @@ size_t count_backends(const OutputIdentity& destinations) {
 }
 
 OutputIdentity with_joined_ways(OutputIdentity destinations) {
-  // Usual lists stay as they are, because the stored owners of `failover` count equal entries.
+  // Short lists stay unchanged, because the stored owners of `failover` count equal entries.
   constexpr size_t usual_size_max = 64;
   if (destinations.size() <= usual_size_max) return destinations;
   OutputIdentity joined;

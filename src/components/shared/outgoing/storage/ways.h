@@ -1,4 +1,4 @@
-// The ways to its destinations tell a queue whether a change concerns what it still gathers.
+// Tracks the routes to a queue's destinations, which tell whether a change affects its open batch.
 #pragma once
 
 #include <cstdint>
@@ -7,11 +7,11 @@
 
 namespace alloy::outgoing {
 
-// While one of these destinations stays, nothing that is gathered has to wait for the others.
+// Marks the destinations as alternatives: gathered data needn't wait while one of them remains.
 OutputIdentity as_one_backend(OutputIdentity destinations);
 size_t count_backends(const OutputIdentity& destinations);
 
-// A list has a destination once for each way to it. In a long one, these become one entry.
+// A list has a destination once per route to it. In a long list, these entries are merged.
 OutputIdentity with_joined_ways(OutputIdentity destinations);
 
 OutputIdentity behind_route(uint64_t route, OutputIdentity destinations);

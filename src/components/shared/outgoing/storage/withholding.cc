@@ -18,7 +18,8 @@ constinit thread_local const Withholding* innermost = nullptr;
 
 uint64_t number_of(const DestinationIdentity& destination) {
   const auto& [name, address, tenant, account, secret, owners, way] = destination;
-  // A password says nothing beside an account, and a token in a file is renewed at any time.
+  // The password is ignored if an account is known. A token from a file is ignored, as it gets
+  // renewed.
   std::string login = account.empty() ? secret.substr(0, secret.find(token_file_mark)) : "";
   for (const std::string& owner : owners) login += '\t' + owner;
   return queue::checksum(

@@ -16,12 +16,12 @@ namespace alloy::outgoing {
 
 // Returns the number under which records are withheld from a destination. A new label keeps it.
 uint64_t number_of(const DestinationIdentity& destination);
-// A backlog that is split off is also withheld from this number for each destination that stays.
-// The same items pass the components in front of that one another time, earlier or later.
+// A split-off backlog is also withheld from this number for each destination that stays. That marks
+// it as a copy: the components in front of that destination see the same items twice.
 constexpr uint64_t copy_mark_of(uint64_t destination) { return ~destination; }
-// This stands for the destination of lines that only feed stages.
+// The placeholder destination of lines that only feed stages and reach no writer.
 inline constexpr uint64_t no_writer = 1;
-// Tells whether a batch that is withheld from these numbers is such a copy.
+// Tells whether `withheld` marks a batch as a copy for the destination; see copy_mark_of().
 bool is_copy_for(const std::vector<uint64_t>& withheld, uint64_t destination);
 
 // While this exists, what this thread passes on is withheld from these destinations and no others.

@@ -151,7 +151,7 @@ void set_headers(void* easy, const Exchange& exchange, CurlLists& lists) {
 }
 
 void set_route(void* easy, const Exchange& exchange, CurlLists& lists) {
-  // An empty text, unlike none, keeps libcurl from looking into the environment.
+  // An empty proxy, unlike an unset one, keeps libcurl from reading the environment.
   set(easy, CURLOPT_PROXY, exchange.proxy ? exchange.proxy->to_string().c_str() : "");
   set(easy, CURLOPT_NOPROXY, "");
   if (!exchange.connect_headers.empty()) {
@@ -236,7 +236,7 @@ void prepare_easy(void* easy, Exchange& exchange, CurlLists& lists, char* error_
   set(easy, CURLOPT_PATH_AS_IS, 1L);
   set(easy, CURLOPT_NOSIGNAL, 1L);
   set(easy, CURLOPT_NOPROGRESS, 1L);
-  // Without it, giving up on a slow name lookup would wait for the lookup's thread.
+  // Without this option, giving up on a slow name lookup would wait for the lookup's thread.
   set(easy, CURLOPT_QUICK_EXIT, 1L);
   set(easy, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   set(easy, CURLOPT_MAXAGE_CONN, (milliseconds_up(exchange.idle_timeout) + 999) / 1000);
@@ -244,7 +244,7 @@ void prepare_easy(void* easy, Exchange& exchange, CurlLists& lists, char* error_
   set(easy, CURLOPT_ERRORBUFFER, error_buffer);
   set<long>(easy, CURLOPT_HTTP_VERSION,
             exchange.allows_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1);
-  // Whoever wants the peer's address wants today's, not that of a connection from earlier.
+  // A caller that wants the peer's address needs the current one, so connections aren't reused.
   if (exchange.wants_peer_address) set(easy, CURLOPT_FORBID_REUSE, 1L);
   set(easy, CURLOPT_CONNECTTIMEOUT_MS, 30'000L);
   if (exchange.timeout > Duration::zero()) {
@@ -280,7 +280,7 @@ void read_outcome(void* easy, int code, const char* error_buffer, Exchange& exch
     curl().getinfo(easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &exchange.verify_result);
   curl().getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &exchange.proxy_status);
   exchange.local_address = endpoint(easy, CURLINFO_LOCAL_IP, CURLINFO_LOCAL_PORT);
-  if (exchange.peer_address.empty()) {  // A connection kept alive.
+  if (exchange.peer_address.empty()) {  // The connection was reused.
     exchange.peer_address = endpoint(easy, CURLINFO_PRIMARY_IP, CURLINFO_PRIMARY_PORT);
   }
   double elapsed = 0;

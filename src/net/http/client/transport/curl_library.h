@@ -10,7 +10,7 @@ namespace alloy::net {
 // Loads libcurl and initialises it, once for the process; says why when that can't be done.
 Result<> load_curl();
 
-// One of its functions. Only after load_curl() succeeded; the name must exist.
+// Returns a function of libcurl. load_curl() must have succeeded, and the name must exist.
 DynamicLibrary::Symbol curl_symbol(const char* name);
 
 }  // namespace alloy::net

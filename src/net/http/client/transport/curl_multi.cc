@@ -67,7 +67,7 @@ struct Watch {
   explicit Watch(const AnyExecutor& strand) : descriptor(strand) {}
   asio::posix::stream_descriptor descriptor;
   int wanted = CURL_POLL_NONE;
-  bool is_reading = false;  // Or resting.
+  bool is_reading = false;  // Also true during the pause between reads.
   bool is_writing = false;
   bool is_closed = false;
   bool is_waiting_for_copy = false;
@@ -140,9 +140,9 @@ class Multi final : public CurlMulti, public std::enable_shared_from_this<Multi>
   std::vector<std::pair<curl_socket_t, std::shared_ptr<Watch>>> resting_;
   std::vector<std::pair<curl_socket_t, std::shared_ptr<Watch>>> uncopied_;
   std::unordered_map<curl_socket_t, std::shared_ptr<Watch>> watches_;
-  std::unordered_map<curl_socket_t, std::string> servers_;  // Where the open sockets lead.
+  std::unordered_map<curl_socket_t, std::string> servers_;  // The server of each open socket.
   std::vector<CURL*> idle_;
-  // libcurl's connections use it, and may outlive their exchanges.
+  // libcurl's connections use this context, and may outlive their exchanges.
   std::shared_ptr<const TlsClientContext> tls_;
   // Transfers that libcurl is working on.
   std::unordered_set<std::shared_ptr<CurlTransfer>> transfers_;
@@ -181,7 +181,7 @@ void Multi::give_back(CURL* easy) {
   }
 }
 
-// A new socket under the number of one that libcurl closed without a word would be taken for that.
+// Renumbers a new socket that would be mistaken for one that libcurl has closed silently.
 int Multi::with_free_number(int socket) const {
   while (socket >= 0 && watches_.contains(socket)) {
     const int other = ::fcntl(socket, F_DUPFD_CLOEXEC, socket + 1);
@@ -196,9 +196,9 @@ int Multi::on_close_socket(void* user, curl_socket_t socket) {
   return ::close(socket);
 }
 
-// After a timeout, the other connections to a server may be just as dead, and each would cost
-// another one. libcurl finds them closed when it looks for one to use. It watches all others but
-// those of throttled requests.
+// After a timeout, a server's idle connections may be dead too, and each would cost another
+// timeout. So they are shut down, which libcurl notices before reusing one. A socket that libcurl
+// doesn't watch is idle, unless a request is throttled.
 void Multi::spoil_idle_connections(const std::string& server) {
   const auto is_throttled = [](const auto& each) { return each->exchange->throttle != nullptr; };
   if (std::ranges::any_of(transfers_, is_throttled)) return;
@@ -207,7 +207,7 @@ void Multi::spoil_idle_connections(const std::string& server) {
   }
 }
 
-// An open throttle lets the transfer go on, which libcurl has put aside.
+// Resumes a transfer that libcurl has paused, once its throttle opens.
 void Multi::resume_when_open(const std::shared_ptr<CurlTransfer>& transfer) {
   transfer->exchange->throttle->set_resume(
       [weak = weak_from_this(), waiting = std::weak_ptr(transfer), strand = strand_] {
@@ -301,7 +301,7 @@ int Multi::on_timer(CURLM*, long milliseconds, void* user) {
   }
   self.act_at_ = Timer::time_point::max();
   if (milliseconds < 0) return 0;
-  // Each request begins so: at once, but not from within libcurl.
+  // Each request starts with a timeout of 0. Act at once, but outside of libcurl's callback.
   asio::post(self.strand_, [weak = self.weak_from_this()] {
     if (const auto alive = weak.lock()) alive->act(CURL_SOCKET_TIMEOUT, 0);
   });
@@ -334,7 +334,7 @@ int Multi::on_socket(CURL*, curl_socket_t socket, int wanted, void* user, void*)
     self.watch(socket, wanted);
     return 0;
   } catch (const std::bad_alloc&) {
-    return -1;  // Spoils the handle: see start_over().
+    return -1;  // This makes the multi handle unusable: see start_over().
   }
 }
 
@@ -366,8 +366,8 @@ bool Multi::has_copy(curl_socket_t socket, const std::shared_ptr<Watch>& watch) 
   return false;
 }
 
-// Descriptors are short: the socket is looked at once there is one for it. The request's timeout
-// goes on meanwhile.
+// No file descriptor is free, so copying the socket is retried later. The request's timeout keeps
+// running.
 void Multi::copy_later(curl_socket_t socket, const std::shared_ptr<Watch>& watch) {
   watch->is_waiting_for_copy = true;
   uncopied_.emplace_back(socket, watch);

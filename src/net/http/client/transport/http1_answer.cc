@@ -36,7 +36,7 @@ Result<> Http1Answer::take(std::string_view& data) {
     TRY(take_head_line(line));
   }
   while (!data.empty() && !is_done()) TRY(take_body(data));
-  // Nobody has asked for more.
+  // A connection with unexpected data after the response can't be reused.
   if (!data.empty()) keeps_connection_ = false;
   return {};
 }
@@ -113,7 +113,7 @@ Result<> Http1Answer::take_field(std::string_view line) {
 // The length of the body (RFC 9112, section 6.3), for requests other than HEAD.
 void Http1Answer::finish_head() {
   if (status_ < 200) {
-    state_ = State::status;  // The final answer follows.
+    state_ = State::status;  // The final response follows a 1xx.
   } else if (status_ == 204 || status_ == 304 || (has_size_ && left_ == 0 && !is_chunked_)) {
     state_ = State::done;
   } else if (is_chunked_) {

@@ -53,7 +53,7 @@ class Http1Answer {
   bool is_chunked_ = false;
   bool keeps_connection_ = false;
   ChunkedDecoder chunks_;
-  std::string content_;  // Of the latest chunks.
+  std::string content_;  // The decoded content of the latest chunks.
 };
 
 }  // namespace alloy::net

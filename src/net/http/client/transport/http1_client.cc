@@ -26,7 +26,7 @@ using TimePoint = asio::steady_timer::time_point;
 constexpr std::chrono::seconds connect_timeout{30};
 // If a name belongs to another address by now, nobody may answer at the old one.
 constexpr std::chrono::seconds connect_timeout_by_name{3};
-constexpr size_t idle_connections_max = 32;  // To each server.
+constexpr size_t idle_connections_max = 32;  // The limit applies per server.
 constexpr size_t head_size_usual = 768;
 // A buffer is small until an answer fills it.
 constexpr size_t buffer_size_usual = 16 << 10;
@@ -44,7 +44,7 @@ struct Buffer {
   std::unique_ptr<char[]> data;
   size_t size = 0;
 
-  // Keeps the first `filled` bytes.
+  // Enlarges the buffer and keeps its first `filled` bytes.
   void grow(size_t new_size, size_t filled) {
     auto larger = std::make_unique_for_overwrite<char[]>(new_size);
     if (filled > 0) std::memcpy(larger.get(), data.get(), filled);
@@ -118,7 +118,7 @@ void Client::keep(const Http1Server& server, std::shared_ptr<KeptConnection> con
   if (idle.size() < idle_connections_max) idle.push_back(std::move(connection));
   if (time - last_cleaning_ < idle_timeout_) return;
   last_cleaning_ = time;
-  // Servers that nobody asks any more.
+  // Close expired connections, and forget servers that have none left.
   for (auto of_peer = idle_.begin(); of_peer != idle_.end();) {
     std::erase_if(of_peer->second,
                   [&](const auto& each) { return time - each->idle_since > idle_timeout_; });
@@ -229,7 +229,7 @@ Task<Http1Outcome> Client::perform(const Http1Request* request, Receiver* receiv
 
 // Tells whether the exchange needs nothing that only libcurl can do.
 bool is_simple(const Exchange& exchange) {
-  // Whoever sets these means another way to send the body.
+  // A caller that sets these headers wants its own framing of the body.
   const bool is_framed =
       exchange.headers.contains("Content-Length") || exchange.headers.contains("Transfer-Encoding");
   return !is_framed && !exchange.proxy && exchange.unix_socket.empty() && !exchange.throttle &&

@@ -18,7 +18,7 @@ namespace alloy::net {
 
 // Requests to equal servers share connections.
 struct Http1Server {
-  boost::asio::ip::tcp::endpoint address;  // Only without TLS; the others only with it.
+  boost::asio::ip::tcp::endpoint address;  // Used without TLS; with TLS, the other fields are.
   std::string name;
   std::shared_ptr<const TlsClientContext> tls;
 
@@ -28,26 +28,26 @@ struct Http1Server {
 // What is sent, and where. It can be sent any number of times.
 struct Http1Request {
   Http1Server server;
-  // With TLS, these say how to reach the server. They belong to the caller.
+  // With TLS, `exchange` and `url` say how to reach the server. The caller owns them.
   const Exchange* exchange = nullptr;
   const Url* url = nullptr;
   std::string head;
-  std::string_view body;    // That of the exchange.
+  std::string_view body;    // Points to the exchange's body.
   bool is_by_name = false;  // The URL's host had this address a while ago.
 };
 
 struct Http1Outcome {
   Result<> result;
-  bool is_sent = false;  // The server may have got something.
+  bool is_sent = false;  // The server may have received part of the request.
 };
 
-// Tells whether a request is one of those, as soon as the server's address is known.
+// Tells whether this client can send a request without TLS, once the address is known.
 bool is_plain(const Exchange& exchange, const Url& url);
-// Returns a plain request. None if the server's address isn't known.
+// Builds a request without TLS. Returns nothing if the server's address isn't known.
 std::optional<Http1Request> http1_request(const Exchange& exchange, const Url& url,
                                           const KnownServers& servers);
 
-// Returns a request with a body that goes straight to a server with TLS. None for any other.
+// Builds a request if it has a body and goes to a TLS server without a proxy; else nothing.
 std::optional<Http1Request> https1_request(const Exchange& exchange, const Url& url);
 
 // Keeps connections alive for later requests. From any strand.

@@ -17,8 +17,8 @@ namespace {
 
 using SessionPointer = std::shared_ptr<Http2ClientSession>;
 
-constexpr Duration session_timeout = 30s;  // For everything up to the server's greeting.
-// A server that refuses a request before it looks at it is asked again so often.
+constexpr Duration session_timeout = 30s;  // Limits the time until the server's SETTINGS arrive.
+// A request that the server refuses without processing it is retried this many times.
 constexpr int refusals_max = 5;
 // That a server has no HTTP/2 is remembered for this long after the last request.
 constexpr Duration origin_lifetime = 1h;
@@ -29,9 +29,9 @@ struct Waiter {
   std::optional<Error> error;
 };
 
-// A server, as it is reached one way.
+// A server together with one route to it.
 struct Origin {
-  std::vector<std::weak_ptr<Http2ClientSession>> sessions;  // They live while they are open.
+  std::vector<std::weak_ptr<Http2ClientSession>> sessions;  // Open sessions keep themselves alive.
   std::vector<std::shared_ptr<Waiter>> waiters;
   bool is_opening = false;
   bool needs_http1 = false;
@@ -66,7 +66,7 @@ class SessionPool final : public Http2Client {
 
  private:
   std::shared_ptr<Origin> origin_of(const Exchange& exchange, const Url& url);
-  // These return null if the server needs HTTP/1.
+  // get_session() and open_session() return null if the server needs HTTP/1.
   Task<Result<SessionPointer>> get_session(std::shared_ptr<Origin> origin, const Exchange* exchange,
                                            const Url* url, SteadyTime deadline, StopToken stop);
   Task<Result<SessionPointer>> open_session(const Exchange* exchange, const Url* url,
@@ -75,7 +75,7 @@ class SessionPool final : public Http2Client {
   const AnyExecutor strand_;
   const KeepAliveOptions keep_alive_;
   std::unordered_map<std::string, std::shared_ptr<Origin>> origins_;
-  size_t clean_at_ = 64;  // With so many origins, those that are too old are removed.
+  size_t clean_at_ = 64;  // When this many origins are stored, old ones are removed.
 };
 
 SessionPool::~SessionPool() {

@@ -8,7 +8,7 @@
 namespace alloy::net {
 namespace {
 
-// A server may send this much in advance.
+// The flow control windows: how many bytes a server may send ahead of the reader.
 constexpr int32_t held_answer_window = 128 << 10;
 constexpr int32_t flowing_answer_window = 4 << 20;
 constexpr uint32_t all_answers_window = 16 << 20;

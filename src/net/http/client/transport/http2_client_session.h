@@ -15,9 +15,9 @@ namespace alloy::net {
 
 // The sender's side of a request. Its handlers are called on the session's strand.
 struct Http2Request : http2::Stream {
-  // The fields of each head, with `:status` first, and then those of the trailers.
+  // Receives the fields of each head, with `:status` first, and then those of the trailers.
   virtual void take_field(std::string_view name, std::string_view value) = 0;
-  // Ends each of those. Returns false if it only announces another head (1xx).
+  // Called after each head and the trailers. Returns false for an interim response (1xx).
   virtual bool take_head() = 0;
   // The server stops after a window's worth of data that isn't confirmed.
   virtual void take_data(std::string_view data) = 0;
@@ -25,15 +25,15 @@ struct Http2Request : http2::Stream {
   bool is_over() const { return is_in_ended || broken.has_value(); }
 
   std::optional<Error> broken;
-  bool is_unprocessed = false;  // The server has never looked at it, so it can be sent again.
-  bool needs_http1 = false;     // The server wants it again in HTTP/1.1.
+  bool is_unprocessed = false;  // The server didn't process the request; a retry is safe.
+  bool needs_http1 = false;     // The server wants the request again in HTTP/1.1.
   bool follows_pause = false;   // The connection was idle before.
-  Event changed;                // Notified when it is over.
+  Event changed;                // Notified when the request is over.
 };
 
 class Http2ClientSession final : public http2::Session {
  public:
-  // The format of ALPN.
+  // The protocol name "h2" in ALPN's wire format.
   static constexpr std::string_view protocol = "\x02h2";
 
   // An idle timeout of zero means none, and so does an interval of pings.
@@ -43,10 +43,10 @@ class Http2ClientSession final : public http2::Session {
   void start();
   // Waits until the server has told its limits, or the connection is closed.
   Task<Wake> await_greeting(Duration timeout, StopToken stop);
-  std::function<void()> on_closed;  // Called once.
+  std::function<void()> on_closed;  // Called once, when the connection closes.
 
   using Session::may_begin_streams;
-  // Tells whether one more request would be sent at once, to a server that isn't in doubt.
+  // Tells whether one more request can be sent at once, and no liveness check is pending.
   bool has_room() const;
   // The body is what is in the request's `out`, and what send() adds until end_sending().
   void begin(const std::shared_ptr<Http2Request>& request, std::span<const http2::Field> fields);

@@ -10,7 +10,7 @@
 namespace alloy::net {
 namespace {
 
-// What was held back is handed on in such pieces, so that the receiver can hold the rest again.
+// Held data is passed on in pieces of this size, so that the receiver can pause again.
 constexpr size_t held_piece_bytes = 16 << 10;
 
 // The session and the exchange are only used until the request has been ended.
@@ -40,7 +40,7 @@ class ExchangeRequest final : public Http2Request {
   }
 
   void hand_on_held() {
-    // Confirming may send, but nothing is received meanwhile.
+    // Opening the window may send frames but receives none, so `held_` stays unchanged.
     std::string_view rest = held_;
     while (!rest.empty() && !is_in_refused && !receiver().is_held()) {
       const std::string_view piece = rest.substr(0, held_piece_bytes);

@@ -12,10 +12,10 @@ namespace alloy::net {
 class Http2ClientSession;
 
 struct Http2Outcome {
-  // It is a success, too, if the receiver refuses the rest of the answer.
+  // The result is also a success if the receiver refuses the rest of the response.
   Result<> result;
   bool is_unprocessed = false;  // The server has never looked at the request.
-  bool needs_http1 = false;     // It wants the request again in HTTP/1.1.
+  bool needs_http1 = false;     // The server wants the request again in HTTP/1.1.
 };
 
 // Sends the request and gives the answer to the exchange's receiver. It runs on the session's

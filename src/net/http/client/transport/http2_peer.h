@@ -27,7 +27,7 @@ class Http2Call {
   virtual Task<Result<int>> status(Duration timeout) = 0;
   // Queues a piece of the body.
   virtual void write(std::string_view piece) = 0;
-  // No more is coming.
+  // Ends the request's body.
   virtual void finish() = 0;
   // The next bytes of the answer; empty at its end.
   virtual Task<Result<std::string>> read(Duration timeout) = 0;

@@ -35,7 +35,7 @@ class RequestDeadlines : public std::enable_shared_from_this<RequestDeadlines> {
   Mutex mutex_;
   std::set<std::pair<TimePoint, KeptConnection*>> entries_ GUARDED_BY(mutex_);
   boost::asio::steady_timer timer_ GUARDED_BY(mutex_);
-  // The maximum if the timer isn't running.
+  // TimePoint::max() while the timer isn't running.
   TimePoint timer_expiry_ GUARDED_BY(mutex_) = TimePoint::max();
 };
 
@@ -50,11 +50,11 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   KeptConnection(const KeptConnection&) = delete;
   KeptConnection& operator=(const KeptConnection&) = delete;
 
-  // Until end(), everything fails at the deadline and after an interruption.
+  // Begins a request. Until end(), operations fail at the deadline or after interrupt().
   void begin(AnyExecutor strand, TimePoint deadline);
   void end();
   enum class Interruption : unsigned char { stop, deadline };
-  // From any thread, but only between begin() and end().
+  // May be called from any thread, but only between begin() and end().
   void interrupt(Interruption why);
 
   virtual Task<Result<>> open(std::chrono::seconds timeout, StopToken stop) = 0;
@@ -88,7 +88,7 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   const std::shared_ptr<RequestDeadlines> deadlines_;
   AnyExecutor strand_;
   TimePoint deadline_ = TimePoint::max();
-  // Counts the requests. An interruption that comes too late reads it on the strand of an old one.
+  // Counts the requests. It is atomic, as a late interruption reads it on an old request's strand.
   std::atomic<uint64_t> number_ = 0;
   bool is_expired_ = false;
   bool is_stopped_ = false;

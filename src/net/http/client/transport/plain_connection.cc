@@ -70,8 +70,8 @@ Task<Result<>> PlainConnection::open(std::chrono::seconds timeout, StopToken) {
         fmt::format("dial tcp {}: connect: {}", peer_text(peer_), errno_text(error.value())));
   }
   set_deadline(of_request);
-  // Asio keeps asking whether a socket that has connected can be written to, which would wake the
-  // thread once more after each request. It doesn't for one that it gets connected.
+  // Asio keeps polling a socket that it connected for writability, which costs a wake-up per
+  // request. It doesn't do that for a socket that is assigned to it already connected.
   const int connected = socket_.release(error);
   if (error) co_return fail(fmt::format("dial tcp {}: {}", peer_text(peer_), error.message()));
   co_return adopt(connected);
@@ -84,7 +84,7 @@ Task<Result<>> PlainConnection::write(std::string_view head, std::string_view bo
   remove_sent(socket_.write_some(parts(), error), head, body);
   if (error == asio::error::would_block) error.clear();
   while (!error && (!head.empty() || !body.empty())) {
-    // A deadline that passes between two steps finds nothing to cancel.
+    // Check again, as a deadline that passes between two operations cancels neither.
     CO_TRY(check());
     const size_t sent = co_await socket_.async_write_some(
         parts(), asio::redirect_error(asio::use_awaitable, error));

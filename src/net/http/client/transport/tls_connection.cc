@@ -30,7 +30,7 @@ Task<Result<>> TlsConnection::open(std::chrono::seconds timeout, StopToken stop)
 
 Task<Result<>> TlsConnection::write(std::string_view head, std::string_view body) {
   while (!head.empty() || !body.empty() || stream_->has_unsent()) {
-    // A deadline that passes between two steps finds nothing to cancel.
+    // Check again, as a deadline that passes between two operations cancels neither.
     CO_TRY(check());
     const std::array pieces = {iovec{const_cast<char*>(head.data()), head.size()},
                                iovec{const_cast<char*>(body.data()), body.size()}};

@@ -9,7 +9,7 @@ namespace alloy::net {
 
 class TlsConnection final : public KeptConnection {
  public:
-  // `exchange` and `url` say where it leads. They must live until open() has returned.
+  // `exchange` and `url` name the server. They must live until open() has returned.
   TlsConnection(const Exchange& exchange, const Url& url,
                 std::shared_ptr<RequestDeadlines> deadlines)
       : KeptConnection(std::move(deadlines)), exchange_(&exchange), url_(&url) {}
@@ -18,7 +18,7 @@ class TlsConnection final : public KeptConnection {
   Task<Result<>> open(std::chrono::seconds timeout, StopToken stop) override;
   Task<Result<>> write(std::string_view head, std::string_view body) override;
   Task<Result<size_t>> read(char* data, size_t size) override;
-  // Records are decrypted one at a time, which leaves nothing to gain from this.
+  // TLS records are decrypted one at a time, so reading ahead or pausing gains nothing.
   size_t read_now(char*, size_t) override { return 0; }
   Task<> pause(Duration, StopToken) override { co_return; }
 
@@ -27,7 +27,7 @@ class TlsConnection final : public KeptConnection {
   void cancel() override;
   std::unexpected<Error> problem(std::string_view operation) const;
 
-  const Exchange* exchange_;  // Both are null once it has been opened.
+  const Exchange* exchange_;  // This and `url_` are null once the connection is open.
   const Url* url_;
   std::shared_ptr<SocketStream> stream_;
 };

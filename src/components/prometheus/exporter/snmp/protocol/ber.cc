@@ -44,7 +44,7 @@ std::string write_object_id(const ObjectId& id) {
       digits.insert(digits.begin(), static_cast<char>((number & 0x7f) | 0x80));
     content += digits;
   };
-  // The first two numbers share one.
+  // The first two numbers of an object id are encoded as one.
   const uint64_t first = id.empty() ? 0 : id[0];
   append(first * 40 + (id.size() < 2 ? 0 : id[1]));
   for (size_t i = 2; i < id.size(); ++i) append(id[i]);
@@ -64,7 +64,7 @@ Result<Element> Reader::next() {
     for (size_t i = 0; i < count; ++i) size = size << 8 | byte(2 + i);
     head += count;
   } else if (size == 0x80) {
-    return broken();  // A length that isn't said.
+    return broken();  // Indefinite lengths aren't supported.
   }
   if (rest_.size() - head < size) return broken();
   element.content = rest_.substr(head, size);
@@ -91,7 +91,7 @@ Result<int64_t> read_integer(std::string_view content) {
 }
 
 Result<uint64_t> read_unsigned(std::string_view content) {
-  // One more for a zero in front, that keeps it from looking negative.
+  // A ninth byte is allowed for the leading zero that keeps the number from looking negative.
   if (content.empty() || content.size() > 9) return broken();
   return from_big_endian(content);
 }

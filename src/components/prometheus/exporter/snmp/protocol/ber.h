@@ -10,7 +10,7 @@
 
 namespace alloy::net {
 
-// "1.3.6.1" as its numbers.
+// An object id such as "1.3.6.1", as a list of numbers.
 using ObjectId = std::vector<uint32_t>;
 
 namespace ber {
@@ -31,7 +31,7 @@ struct Element {
   std::string_view content;
 };
 
-// Reads what stands one behind the other.
+// Reads a sequence of BER elements.
 class Reader {
  public:
   explicit Reader(std::string_view bytes) : rest_(bytes) {}

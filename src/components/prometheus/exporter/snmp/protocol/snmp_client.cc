@@ -9,7 +9,7 @@ namespace alloy::net {
 namespace {
 
 constexpr uint16_t port_usual = 161;
-constexpr int32_t not_in_time_window = 2;  // The last but one number of the report's object.
+constexpr int32_t not_in_time_window = 2;  // The second-to-last number of the report's OID.
 
 // 1.3.6.1.6.3.15.1.1.N.0 says why the agent refuses (RFC 3414, section 5).
 int32_t reason_of(const SnmpPdu& report) {
@@ -60,7 +60,7 @@ Task<Result<SnmpPdu>> SnmpClient::wait(int32_t id) {
     CO_TRY(const std::string message, co_await socket_->receive(deadline, options_.stop));
     auto pdu = read(message);
     if (!pdu) co_return std::unexpected(std::move(pdu).error());
-    // Answers to what was asked before are late; a report may have forgotten the query.
+    // Late answers to earlier requests are skipped. A report may lack the request's id.
     if (pdu->request_id == id || pdu->type == SnmpPdu::Type::report) co_return pdu;
   }
 }
@@ -96,7 +96,7 @@ Task<Result<SnmpPdu>> SnmpClient::ask(SnmpPdu query) {
   for (int turn = 0;; ++turn) {
     CO_TRY(SnmpPdu answer, co_await exchange(query, false));
     if (answer.type != SnmpPdu::Type::report) co_return answer;
-    // The report has the right time; once more with that.
+    // A "not in time window" report has the agent's time, so the request is retried once with that.
     const int32_t reason = reason_of(answer);
     if (reason != not_in_time_window || turn > 0)
       co_return fail(std::string(reason_text(reason)), ErrorKind::invalid);

@@ -13,13 +13,13 @@
 namespace alloy::net {
 
 struct SnmpOptions {
-  std::string address;  // host:port
-  int version = 2;      // 1, 2 or 3.
+  std::string address;  // The agent's "host:port".
+  int version = 2;      // The SNMP version: 1, 2 or 3.
   std::string community;
   std::shared_ptr<const SnmpUser> user;  // Only for version 3.
   std::string context;
   int retries = 3;
-  Duration timeout = 5s;  // For one try.
+  Duration timeout = 5s;  // The timeout per attempt.
   SteadyTime deadline;
   StopToken stop;
 };
@@ -33,7 +33,7 @@ class SnmpClient {
   Task<Result<SnmpPdu>> ask(SnmpPdu query);
 
   struct Counts {
-    uint64_t packets = 0;  // Sent, also those sent again.
+    uint64_t packets = 0;  // Packets sent, including retries.
     uint64_t retries = 0;
     std::vector<double> seconds;  // The duration of each response.
   };

@@ -75,7 +75,7 @@ Result<SnmpVariable> read_variable(std::string_view bytes) {
       variable.kind = Kind::object_id;
       break;
     }
-    default:  // noSuchObject, noSuchInstance, endOfMibView, null.
+    default:  // The tags noSuchObject, noSuchInstance, endOfMibView and null have no value.
       break;
   }
   return variable;
@@ -84,7 +84,7 @@ Result<SnmpVariable> read_variable(std::string_view bytes) {
 }  // namespace
 
 std::string write_snmp_pdu(const SnmpPdu& pdu) {
-  // Only questions are written: their variables have no value.
+  // Only requests are encoded, and their variables have no value.
   std::string variables;
   for (const SnmpVariable& variable : pdu.variables)
     variables +=

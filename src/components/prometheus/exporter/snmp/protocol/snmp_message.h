@@ -15,9 +15,9 @@ struct SnmpVariable {
   enum class Kind : unsigned char { none, number, bytes, object_id, address };
 
   ObjectId id;
-  Kind kind = Kind::none;  // None: the agent has nothing of that id, or nothing more behind it.
+  Kind kind = Kind::none;  // `none` if the agent has no such object, or no next one.
   double number = 0;
-  std::string bytes;  // Also contains IPv4 addresses.
+  std::string bytes;  // IPv4 addresses are stored here too.
   ObjectId object;
 
   bool operator==(const SnmpVariable&) const = default;

@@ -16,7 +16,7 @@ namespace alloy::net {
 struct SnmpUser::Digest {
   std::string_view name;
   const EVP_MD* (*algorithm)();
-  size_t size;  // The number of bytes that are sent.
+  size_t size;  // The number of digest bytes that a message carries.
 };
 
 struct SnmpUser::Cipher {
@@ -33,7 +33,7 @@ constexpr uint8_t flag_auth = 1;
 constexpr uint8_t flag_priv = 2;
 constexpr uint8_t flag_reportable = 4;
 constexpr size_t message_size_max = 65507;
-constexpr int64_t user_based = 3;  // The security model.
+constexpr int64_t user_based = 3;  // The number of the user-based security model.
 
 const std::array digests = {
     SnmpUser::Digest{"MD5", EVP_md5, 12},       SnmpUser::Digest{"SHA", EVP_sha1, 12},
@@ -100,7 +100,7 @@ Secret secret_of(const SnmpUser::Cipher& cipher, const std::string& key, std::st
 Result<std::string> crypt(const SnmpUser::Cipher& cipher, const Secret& secret,
                           std::string_view data, Direction direction) {
   std::string input(data);
-  if (cipher.is_des) input.resize((input.size() + 7) / 8 * 8);  // Whole blocks.
+  if (cipher.is_des) input.resize((input.size() + 7) / 8 * 8);  // DES needs whole blocks.
   std::string out(input.size() + 32, '\0');
   const std::unique_ptr<EVP_CIPHER_CTX, void (*)(EVP_CIPHER_CTX*)> context(EVP_CIPHER_CTX_new(),
                                                                            EVP_CIPHER_CTX_free);
@@ -193,7 +193,8 @@ Result<std::string> SnmpSecurity::write(const SnmpPdu& pdu) {
   std::string salt;
   if (cipher != nullptr) {
     flags |= flag_priv;
-    // DES wants the boots in front; for both it is enough that no salt comes twice.
+    // A DES salt begins with the engine's boot count. For DES and AES, salts only have to be
+    // unique.
     salt = cipher->is_des
                ? to_big_endian(static_cast<uint64_t>(boots_), 4) + to_big_endian(++salt_, 4)
                : to_big_endian(++salt_, 8);

@@ -29,19 +29,19 @@ class SnmpUser {
 
   std::string name_;
   const Digest* digest_ = nullptr;  // Null: messages are not signed.
-  const Cipher* cipher_ = nullptr;  // Null: they are not encrypted.
+  const Cipher* cipher_ = nullptr;  // Null if messages aren't encrypted.
   std::string auth_key_;
   std::string priv_key_;
 };
 
-// A conversation with one agent, which first tells who it is.
+// The security state for one agent, which begins with the discovery of its engine id.
 class SnmpSecurity {
  public:
   SnmpSecurity(std::shared_ptr<const SnmpUser> user, std::string context)
       : user_(std::move(user)), context_(std::move(context)) {}
 
   bool knows_engine() const { return !engine_.empty(); }
-  // A message that makes the agent tell who it is.
+  // Returns a discovery message, which makes the agent report its engine id.
   std::string write_discovery(int32_t id) const;
   Result<std::string> write(const SnmpPdu& pdu);
   // The PDU of an answer or a report. Learns the agent's clock from either.

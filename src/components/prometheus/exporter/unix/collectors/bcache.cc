@@ -92,7 +92,7 @@ constexpr std::array<SizeFile, 3> cache_files = {{
      Kind::counter},
 }};
 
-// Lines of writeback_rate_debug.
+// The lines of the file writeback_rate_debug, and their metrics.
 constexpr std::array<SizeFile, 5> writeback_lines = {{
     {"target:", "dirty_target_bytes",
      "Current dirty data target threshold for this backing device in bytes."},

@@ -23,7 +23,7 @@ struct Device {
   std::array<double, BTRFS_DEV_STAT_VALUES_MAX> errors{};
 };
 
-// In the order of the kernel.
+// The error types in the order of the kernel's counters.
 constexpr std::array<std::string_view, BTRFS_DEV_STAT_VALUES_MAX> error_types = {
     "write", "read", "flush", "corruption", "generation"};
 
@@ -34,12 +34,12 @@ class MountedBtrfs {
   explicit MountedBtrfs(const std::string& mount_point)
       : file_(::open(mount_point.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
 
-  // The file system's UUID and its devices; nothing if that is not for us to know.
+  // Returns the file system's UUID and its devices, or nothing if the kernel refuses the request.
   std::optional<std::pair<std::string, std::vector<Device>>> read() const {
     btrfs_ioctl_fs_info_args info{};
     if (!file_ || ::ioctl(file_.get(), BTRFS_IOC_FS_INFO, &info) != 0) return std::nullopt;
     std::vector<Device> devices;
-    // Their numbers need not start at 0, nor be without gaps.
+    // Device ids need not start at 0, and may have gaps.
     for (uint64_t id = 0; id <= info.max_id && devices.size() < info.num_devices; ++id) {
       btrfs_ioctl_dev_info_args device{};
       device.devid = id;

@@ -22,7 +22,7 @@ constexpr double hotplug_seconds_min = 3;
 
 using Times = std::array<double, 10>;
 
-// "1,3-5" as 1, 3, 4, 5.
+// Expands a list such as "1,3-5" to 1, 3, 4, 5.
 std::vector<uint64_t> parse_ranges(std::string_view text) {
   std::vector<uint64_t> numbers;
   for (const std::string_view range : split(text, ',')) {
@@ -38,7 +38,7 @@ std::vector<uint64_t> parse_ranges(std::string_view text) {
 
 using Processor = std::map<std::string_view, std::string_view>;
 
-// The blocks of /proc/cpuinfo, one a CPU.
+// Parses /proc/cpuinfo, which has one block per CPU.
 std::vector<Processor> parse_processors(std::string_view text) {
   std::vector<Processor> processors;
   for_each_line(text, [&](std::string_view line) {
@@ -99,7 +99,7 @@ class Cpu final : public Collector {
   std::map<uint64_t, Times> times_;
 };
 
-// Without the CPUs that are offline now.
+// Stores the times of each CPU, and drops the CPUs that are offline now.
 void Cpu::remember(std::string_view text) {
   std::map<uint64_t, Times> present;
   for_each_line(text, [&](std::string_view line) {
@@ -126,7 +126,7 @@ void Cpu::add_times(uint64_t number, const Times& times, Metrics& out) const {
                 {{"cpu", cpu}, {"mode", modes[i]}}, times[i]);
   }
   if (!tells_guest_) return;
-  // These are part of "user" and "nice" too.
+  // Guest times are also included in "user" and "nice".
   constexpr std::string_view help = "Seconds the CPUs spent in guests (VMs) for each mode.";
   out.counter("node_cpu_guest_seconds_total", help, {{"cpu", cpu}, {"mode", "user"}}, times[guest]);
   out.counter("node_cpu_guest_seconds_total", help, {{"cpu", cpu}, {"mode", "nice"}},
@@ -137,7 +137,7 @@ Result<> Cpu::add_info(Metrics& out) const {
   TRY(const std::string text, read_text(paths_.in_proc("cpuinfo")));
   const std::vector<Processor> processors = parse_processors(text);
   for (const Processor& processor : processors) {
-    // The second name is what ARM calls it.
+    // `other` is the key's name on ARM.
     const auto value = [&](std::string_view key, std::string_view other = "") {
       auto found = processor.find(key);
       if (found == processor.end()) found = processor.find(other);

@@ -58,7 +58,7 @@ Result<> collect_cpu_vulnerabilities(const Paths& paths, Metrics& out) {
     std::ranges::transform(text, text.begin(),
                            [](char c) { return c >= 'A' && c <= 'Z' ? char(c + 32) : c; });
     std::string_view state = "unknown";
-    // "KVM: Mitigation: …" says it further behind; others say more there.
+    // The state isn't always at the start ("KVM: Mitigation: …"), so the first keyword counts.
     size_t first = std::string::npos;
     for (const std::string_view known : {"not affected", "vulnerable", "mitigation"}) {
       if (const size_t at = text.find(known); at < first) {

@@ -17,7 +17,7 @@ struct CounterFile {
   Kind kind = Kind::counter;
 };
 
-constexpr double word_bytes = 4;  // InfiniBand counts words.
+constexpr double word_bytes = 4;  // InfiniBand counts data in words of 4 bytes.
 
 constexpr std::array<CounterFile, 30> infiniband_files = {{
     {"counters_ext/port_multicast_rcv_packets", "legacy_multicast_packets_received_total",
@@ -147,7 +147,7 @@ void add_infiniband_port(const std::string& device, const std::string& port,
     out.add(kind, fmt::format("node_infiniband_{}", name), help,
             std::array<Label, 2>{{{"device", device}, {"port", port}}}, value);
   };
-  // "4: ACTIVE"
+  // A state file has a text such as "4: ACTIVE".
   const auto state = [&](std::string_view file) {
     const std::string text = read_attribute_or_empty(files + std::string(file));
     return to_double_or_zero(text.substr(0, text.find(':')));
@@ -160,7 +160,7 @@ void add_infiniband_port(const std::string& device, const std::string& port,
       "Physical state of the InfiniBand port (0: no change, 1: sleep, 2: polling, 3: disable, 4: "
       "shift, 5: link up, 6: link error recover, 7: phytest)",
       state("phys_state"));
-  // "40 Gb/sec (4X QDR)"
+  // The rate file has a text such as "40 Gb/sec (4X QDR)".
   constexpr double bytes_per_gigabit = 125e6;
   const std::string rate = read_attribute_or_empty(files + "rate");
   add(Kind::gauge, "rate_bytes_per_second", "Maximum signal transfer rate",

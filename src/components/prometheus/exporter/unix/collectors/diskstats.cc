@@ -10,7 +10,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-constexpr double sector_bytes = 512;  // Whatever the device's own is.
+constexpr double sector_bytes = 512;  // Regardless of the device's real sector size.
 constexpr double milliseconds = 1e-3;
 
 struct Column {
@@ -55,7 +55,7 @@ class Diskstats final : public Collector {
     const DiskArguments& arguments = options.arguments.disk;
     auto diskstats = std::make_unique<Diskstats>();
     diskstats->paths_ = options.paths;
-    // The exclusions have a default, so that they can't be meant beside an inclusion.
+    // The exclusion has a default value, so it is ignored when an inclusion is given.
     TRY(diskstats->filter_, arguments.device_include.empty()
                                 ? Filter::create("", arguments.device_exclude)
                                 : Filter::create(arguments.device_include, ""));

@@ -63,7 +63,7 @@ constexpr std::array<KnownStatistic, 7> known_statistics = {{
     {"tx_packets", "node_ethtool_transmitted_packets_total", "Network interface packets sent"},
 }};
 
-// "node_ethtool_received_crc_errors" of "rx_crc_errors".
+// Turns a key such as "rx_crc_errors" into "node_ethtool_received_crc_errors".
 std::string statistic_name(std::string_view key) {
   std::string clean = metric_name(key);
   for (char& c : clean) {
@@ -182,7 +182,7 @@ void Ethtool::add_modes(std::string_view what, const std::string& device, uint32
 
 void Ethtool::add_link(const EthtoolSocket& socket, const std::string& device, Metrics& out) {
   ethtool_cmd link{.cmd = ETHTOOL_GSET};
-  if (!socket.ask(device, &link)) return;  // Virtual devices have none.
+  if (!socket.ask(device, &link)) return;  // Virtual devices have no link settings.
   add_modes("supported", device, link.supported, out);
   add_modes("advertised", device, link.advertising, out);
   for (const auto& [bit, type] : port_types) {

@@ -17,7 +17,7 @@ class Filesystem final : public Collector {
   static Result<std::unique_ptr<Filesystem>> create(const CollectorOptions& options) {
     const FilesystemArguments& arguments = options.arguments.filesystem;
     auto filesystem = std::make_unique<Filesystem>(options);
-    // Other than elsewhere an empty expression would leave out everything.
+    // Unlike in other collectors, an empty expression here would exclude everything.
     TRY(filesystem->excluded_mount_points_,
         SearchExpression::create(arguments.mount_points_exclude));
     TRY(filesystem->excluded_types_, SearchExpression::create(arguments.fs_types_exclude));

@@ -78,7 +78,7 @@ struct Reading {
 Reading read_as(std::string_view type, std::string property, bool has_plain_value) {
   std::string name = fmt::format("node_hwmon_{}", type);
   if (property == "input") {
-    // The plain value is that of the sensor, unless there is another one without a property.
+    // The "input" value gets the sensor's plain name, unless a value without a property has that.
     if (has_plain_value) name += "_input";
   } else if (!property.empty()) {
     name += "_" + clean_name(property);
@@ -160,7 +160,8 @@ void add_sensor(std::string_view chip, const std::string& id, const Sensor& sens
     const Reading reading = read_as(type, property, plain != sensor.end());
     out.add(reading.kind, reading.name, reading.help,
             std::array<Label, 2>{{{"chip", chip}, {"sensor", id}}},
-            // Divided, as whole powers of ten are exact and their inverses are not.
+            // Dividing is more exact, since powers of ten are exact doubles and their inverses are
+            // not.
             reading.factor == 1e-6 ? *value / 1e6 : *value * reading.factor);
   }
 }

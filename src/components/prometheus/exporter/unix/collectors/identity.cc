@@ -21,7 +21,7 @@ std::string unquote_value(std::string_view text) {
   return value;
 }
 
-// "12.5" of "12.5-rc1": the leading number.
+// Returns the leading version number, such as "12.5" for "12.5-rc1".
 std::string_view leading_version(std::string_view text) {
   size_t end = text.find_first_not_of("0123456789");
   if (end == std::string_view::npos) return text;

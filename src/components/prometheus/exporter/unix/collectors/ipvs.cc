@@ -19,7 +19,7 @@ struct Address {
   std::string port;
 };
 
-// "C0A80016:0CEA", or "[2620:…]:0050".
+// Parses a hexadecimal address and port, such as "C0A80016:0CEA" or "[2620:…]:0050".
 Result<Address> parse_address(std::string_view text) {
   const size_t colon = text.rfind(':');
   const auto port =

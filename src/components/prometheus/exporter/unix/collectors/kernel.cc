@@ -97,7 +97,7 @@ Result<> collect_selinux(const Paths& paths, Metrics& out) {
   out.gauge("node_selinux_enabled", "SELinux is enabled, 1 is true, 0 is false", {},
             is_enabled ? 1 : 0);
   if (!is_enabled) return {};
-  double configured = -1;  // Disabled.
+  double configured = -1;  // -1 means that SELinux is disabled.
   for_each_line(read_text(paths.in_root("etc/selinux/config")).value_or(""),
                 [&](std::string_view line) {
                   line = trim(line);

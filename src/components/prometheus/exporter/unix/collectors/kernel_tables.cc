@@ -8,7 +8,7 @@
 
 namespace alloy::prometheus::exporter_unix {
 
-// "Node 0, zone  DMA32  759 572 …", a column an order.
+// Reads lines such as "Node 0, zone  DMA32  759 572 …", with one column per allocation order.
 Result<> collect_buddyinfo(const Paths& paths, Metrics& out) {
   TRY(const std::string text, read_text(paths.in_proc("buddyinfo")));
   for_each_line(text, [&](std::string_view line) {
@@ -24,7 +24,7 @@ Result<> collect_buddyinfo(const Paths& paths, Metrics& out) {
   return {};
 }
 
-// "#subsys_name hierarchy num_cgroups enabled"
+// Reads /proc/cgroups, whose columns are "#subsys_name hierarchy num_cgroups enabled".
 Result<> collect_cgroups(const Paths& paths, Metrics& out) {
   TRY(const std::string text, read_text(paths.in_proc("cgroups")));
   for_each_line(text, [&](std::string_view line) {
@@ -39,7 +39,7 @@ Result<> collect_cgroups(const Paths& paths, Metrics& out) {
   return {};
 }
 
-// A title with a column a CPU, then "name: counts… what it is".
+// /proc/interrupts has a header with one column per CPU, then "name: counts… description".
 Result<> collect_interrupts(const Paths& paths, Metrics& out) {
   TRY(const std::string text, read_text(paths.in_proc("interrupts")));
   if (text.empty()) return fail("interrupts empty");

@@ -48,7 +48,7 @@ Result<> read_progress(std::string_view line, Array& array) {
   if (line.contains("recovery")) {
     array.state = "recovering";
   } else if (line.contains("reshape")) {
-    array.state = "reshaping";  // None of those that are shown.
+    array.state = "reshaping";  // No metric shows this state.
   } else if (line.contains("check")) {
     array.state = "checking";
   } else if (line.contains("resync")) {
@@ -67,7 +67,7 @@ Result<> read_progress(std::string_view line, Array& array) {
   return {};
 }
 
-// An array is described from its line on.
+// Parses one RAID array, whose description begins at the first of the lines.
 Result<Array> read_array(std::span<const std::string_view> lines) {
   const std::string_view title = lines[0];
   const auto parts = words(title);

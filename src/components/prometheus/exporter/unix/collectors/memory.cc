@@ -31,7 +31,7 @@ Result<MemoryLine> parse_memory_line(std::span<const std::string_view> parts) {
   std::string_view key = parts[0];
   if (key.ends_with(':')) key.remove_suffix(1);
   MemoryLine line{without_brackets(key), *value};
-  if (parts.size() == 3) {  // A unit, which is always kB.
+  if (parts.size() == 3) {  // The third word is a unit, which is always kB.
     line.value *= 1024;
     line.is_in_bytes = true;
   }

@@ -90,7 +90,7 @@ constexpr std::array<OperationCount, 8> operation_counts = {{
 struct TransportCount {
   std::string_view name;
   std::string_view help;
-  int tcp_place;  // In the line of TCP; UDP knows nothing of connections and idle time.
+  int tcp_place;  // The position in a TCP line. UDP lacks connections and idle time.
   Kind kind = Kind::counter;
 };
 constexpr std::array<TransportCount, 10> transport_counts = {{
@@ -113,7 +113,8 @@ constexpr std::array<TransportCount, 10> transport_counts = {{
     {"pending_queue_total", "Total number of items added to the RPC transmission pending queue.",
      12},
 }};
-constexpr int first_without_connection = 5;  // From here on UDP has the same, three places before.
+// UDP has the fields from here on, three places earlier.
+constexpr int first_without_connection = 5;
 
 struct NfsMount {
   std::string_view export_name;
@@ -217,7 +218,7 @@ std::string_view address_of(std::string_view line) {
 Result<> collect_mountstats(const Paths& paths, Metrics& out) {
   TRY(const std::string text, read_text(paths.in_proc("self/mountstats")));
   TRY(const std::string info, read_text(paths.in_proc("self/mountinfo")));
-  // Both list the mounts in the same order.
+  // mountstats and mountinfo list the mounts in the same order.
   const std::vector<std::string_view> infos = split(info, '\n');
   std::set<std::array<std::string, 3>> seen;
   std::optional<NfsMount> mount;
@@ -234,7 +235,7 @@ Result<> collect_mountstats(const Paths& paths, Metrics& out) {
   };
   for_each_line(text, [&](std::string_view line) {
     const auto parts = words(line);
-    // "device X mounted on Y with fstype nfs4 statvers=1.1"
+    // A mount begins with a line like "device X mounted on Y with fstype nfs4 statvers=1.1".
     if (parts.size() >= 8 && parts[0] == "device") {
       finish();
       if (parts[7] == "nfs" || parts[7] == "nfs4") {

@@ -6,7 +6,7 @@
 
 namespace alloy::prometheus::exporter_unix {
 
-// With underscores for what a metric's name can't have.
+// Replaces the characters that a metric's name can't have with underscores.
 inline std::string metric_name(std::string_view text) {
   std::string name;
   for (const char c : text) {

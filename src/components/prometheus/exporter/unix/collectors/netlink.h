@@ -28,7 +28,7 @@ Result<std::map<std::string, double>> count_neighbours();
 struct InterfaceAddress {
   std::string device;
   std::string address;
-  std::string prefix;  // Its length in bits.
+  std::string prefix;  // The prefix length in bits.
   std::string scope;
 };
 Result<std::vector<InterfaceAddress>> list_addresses();

@@ -100,7 +100,7 @@ class Netdev final : public Collector {
   Filter filter_;
 };
 
-// Sysfs writes some of them in hexadecimal.
+// Reads a number from sysfs, which writes some numbers in hexadecimal.
 std::optional<int64_t> device_number(const std::string& path) {
   const auto text = read_attribute(path);
   if (!text) return std::nullopt;
@@ -209,7 +209,7 @@ class Netstat final : public Collector {
     TRY(add_pairs_of_lines("net/netstat", out));
     TRY(add_pairs_of_lines("net/snmp", out));
     const std::string path = paths_.in_proc("net/snmp6");
-    if (!exists(path)) return {};  // Without IPv6.
+    if (!exists(path)) return {};  // The kernel has no IPv6.
     TRY(const std::string text, read_text(path));
     for_each_line(text, [&](std::string_view line) {
       const auto parts = words(line);
@@ -221,7 +221,7 @@ class Netstat final : public Collector {
   }
 
  private:
-  // "Tcp: names…", then "Tcp: values…".
+  // Reads pairs of lines, such as "Tcp: names…" followed by "Tcp: values…".
   Result<> add_pairs_of_lines(std::string_view file, Metrics& out) const {
     TRY(const std::string text, read_text(paths_.in_proc(file)));
     std::vector<std::string_view> names;

@@ -155,7 +155,7 @@ struct Number {
   Kind kind;
   std::string_view name;
   std::string_view help;
-  Label label;  // None if its name is empty.
+  Label label;  // An empty name means no label.
 };
 
 void add_numbers(const Lines& lines, std::span<const Number> numbers, Metrics& out) {
@@ -272,7 +272,7 @@ Result<> collect_nfs(const Paths& paths, Metrics& out) {
 Result<> collect_nfsd(const Paths& paths, Metrics& out) {
   TRY(const Lines lines, read_lines(paths.in_proc("net/rpc/nfsd")));
   add_numbers(lines, server_numbers, out);
-  // Servers do not tell of the procedure that does nothing.
+  // Servers don't report the NULL procedure.
   static constexpr auto without_null = [](auto names) {
     names[0] = "";
     return names;

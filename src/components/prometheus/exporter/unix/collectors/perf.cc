@@ -167,7 +167,7 @@ class Perf final : public Collector {
   }
 
  private:
-  // On every CPU, or nowhere.
+  // Opens the counter on each CPU, and stops at the first failure.
   Result<> open(uint32_t type, uint64_t config, const std::string& name, std::string_view help) {
     for (const int cpu : cpus_) {
       perf_event_attr attributes{};

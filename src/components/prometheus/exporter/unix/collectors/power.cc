@@ -130,7 +130,7 @@ Result<> collect_thermal_zone(const Paths& paths, Metrics& out) {
     const std::string type = read_attribute_or_empty(files + "type");
     if (const auto zone = number_behind(name, "thermal_zone")) {
       const auto temperature = read_integer(files + "temp");
-      if (!temperature) continue;  // Asleep, or not wired.
+      if (!temperature) continue;  // The sensor is asleep or not connected.
       out.gauge("node_thermal_zone_temp", "Zone temperature in Celsius",
                 {{"zone", fmt::format("{}", *zone)}, {"type", type}},
                 static_cast<double>(*temperature) / 1000);
@@ -167,7 +167,7 @@ Result<> collect_rapl(const Paths& paths, Metrics& out) {
       index = fmt::format("{}", counts[kind]++);
     }
     if (!exists(zone + "/energy_uj")) continue;
-    // Only root may read it, since it tells too much of what runs.
+    // Only root may read the energy counter, since it leaks information about running programs.
     const auto energy = read_count(zone + "/energy_uj");
     if (!energy) return no_data();
     out.counter(fmt::format("node_rapl_{}_joules_total", metric_name(kind)),

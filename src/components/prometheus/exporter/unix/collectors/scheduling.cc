@@ -84,7 +84,7 @@ Result<> collect_pressure(const Paths& paths, Metrics& out) {
        "Total time in seconds no process could make progress due to memory congestion"},
   }};
   for (const std::string_view file : {"cpu", "io", "memory"}) {
-    // Old kernels have none; those with psi=0 refuse to be read.
+    // Old kernels have no pressure files, and reading them fails with psi=0.
     const auto text = read_file(paths.in_proc(fmt::format("pressure/{}", file)));
     if (!text) return no_data();
     for (const Known& entry : known) {

@@ -187,7 +187,7 @@ class Runit final : public Collector {
     constexpr size_t status_size = 20;
     constexpr size_t wanted_at = 17;
     constexpr size_t state_at = 19;
-    constexpr uint64_t tai_of_1970 = 4611686018427387914;  // 2^62 and ten leap seconds.
+    constexpr uint64_t tai_of_1970 = 4611686018427387914;  // 2^62 plus ten leap seconds.
     const auto status = read_file(folder + "/supervise/status");
     if (!status || status->size() != status_size) return;
     uint64_t changed = 0;

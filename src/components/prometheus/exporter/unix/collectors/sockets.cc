@@ -10,7 +10,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-// "TCP: inuse 4 orphan 0 …", a line a protocol.
+// Parses one line per protocol, such as "TCP: inuse 4 orphan 0 …".
 void add_socket_counts(std::string_view text, bool is_ipv6, Metrics& out) {
   static const auto page_bytes = static_cast<double>(::sysconf(_SC_PAGESIZE));
   for_each_line(text, [&](std::string_view line) {
@@ -144,7 +144,7 @@ Result<> collect_conntrack(const Paths& paths, Metrics& out) {
       {"search_restart",
        "Number of conntrack table lookups which had to be restarted due to hashtable resizes."},
   }};
-  // A line of names, then one a CPU.
+  // The file has a line of names, and then one line per CPU.
   std::vector<std::string_view> names;
   std::map<std::string_view, double> sums;
   for_each_line(text, [&](std::string_view line) {

@@ -42,7 +42,7 @@ constexpr std::array<DrbdValue, 12> drbd_values = {{
      kilobyte},
 }};
 
-// "Primary/Secondary": of this machine and of the other.
+// Adds a value such as "Primary/Secondary", whose halves describe this machine and its peer.
 void add_pair(std::string_view name, std::string_view help, std::string_view device,
               std::string_view value, std::string_view good, Metrics& out) {
   const size_t slash = value.find('/');
@@ -109,7 +109,7 @@ Result<> collect_drbd(const Paths& paths, Metrics& out) {
   return {};
 }
 
-// Only the driver of AMD's cards tells.
+// Only the driver of AMD's graphics cards provides these statistics.
 Result<> collect_drm(const Paths& paths, Metrics& out) {
   const std::string folder = paths.in_sys("class/drm");
   for (const std::string& card : entries(folder)) {

@@ -116,7 +116,7 @@ class Supervisord final : public Collector {
     }
   }
 
-  // A thread of its own: collectors wait, and the program may end meanwhile.
+  // The client has its own thread, since collectors block and the program may end meanwhile.
   std::unique_ptr<Executor> executor_;
   std::string url_;
   std::unique_ptr<net::HttpClient> client_;

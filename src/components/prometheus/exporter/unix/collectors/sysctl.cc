@@ -9,7 +9,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-// "net.ipv4.tcp_rmem:min,default,max"
+// A kernel parameter, configured in the form "net.ipv4.tcp_rmem:min,default,max".
 struct Parameter {
   std::string name;
   std::vector<std::string> keys;  // Names for its values, if it has several.

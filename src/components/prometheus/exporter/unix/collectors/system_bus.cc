@@ -36,7 +36,7 @@ DynamicLibrary& library_file() {
   return file;
 }
 
-// Only once library_file() has been loaded.
+// May only be called once library_file() has been loaded.
 const Library& library() {
   static const Library bound{library_file()};
   return bound;

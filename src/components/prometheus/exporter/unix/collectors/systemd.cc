@@ -25,7 +25,7 @@ struct Unit {
   BusObject as(const char* interface) const { return {systemd_service, path, interface}; }
 };
 
-// "252.39" of "252.39-1~deb12u2": at least three digits, and what follows a dot.
+// Finds three or more digits and an optional fraction, such as 252.39 in "252.39-1~deb12u2".
 double version_number(std::string_view text) {
   constexpr std::string_view digits = "0123456789";
   for (size_t start = text.find_first_of(digits); start != std::string_view::npos;) {
@@ -140,7 +140,7 @@ void Systemd::add_service(const SystemBus& bus, const Unit& unit, Metrics& out) 
   }
   if (!arguments_.task_metrics) return;
   const auto add = [&](const char* property, std::string_view name, std::string_view help) {
-    // All bits are set where there is no such number.
+    // systemd sets all bits of a property that has no value.
     const auto count = bus.read_number(service, property, 't');
     if (!count || *count == std::numeric_limits<uint64_t>::max()) return;
     out.gauge(name, help, {{"name", unit.name}}, static_cast<double>(*count));
@@ -194,7 +194,7 @@ Result<> collect_logind(const Paths&, Metrics& out) {
     const auto remote = bus->read_number(object, "Remote", 'b');
     auto type = bus->read_text(object, "Type");
     auto kind = bus->read_text(object, "Class");
-    if (!remote || !type || !kind) continue;  // It has ended meanwhile.
+    if (!remote || !type || !kind) continue;  // The session has ended meanwhile.
     ++counts[{session[3], *remote != 0 ? "true" : "false", known_or_other(*type, types),
               known_or_other(*kind, classes)}];
   }

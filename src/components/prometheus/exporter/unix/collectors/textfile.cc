@@ -88,7 +88,7 @@ class Textfile final : public Collector {
       sources_[family.name].push_back(path);
       families_.push_back(std::move(family));
     }
-    // Last, so that a file with errors does not look fresh.
+    // The modification time is noted last, so that a file with errors doesn't look fresh.
     struct stat info = {};
     if (::stat(path.c_str(), &info) != 0) {
       return std::unexpected(Error::from_errno(fmt::format("failed to stat {}", quote(path))));
@@ -97,7 +97,7 @@ class Textfile final : public Collector {
     return {};
   }
 
-  // Each error once, as long as it stays.
+  // Logs each error only once for as long as it persists.
   void tell(std::string message) {
     has_failed_ = true;
     const bool is_new = std::ranges::find(last_errors_, message) == last_errors_.end();
@@ -109,11 +109,12 @@ class Textfile final : public Collector {
   std::string directory_;
   Logger logger_;
   std::vector<std::string> last_errors_;
-  // State of one scrape:
+  // The following members are the state of one scrape.
   bool has_failed_ = false;
   std::vector<std::string> errors_;
   std::vector<TextFamily> families_;
-  std::map<std::string, std::vector<std::string>, std::less<>> sources_;  // The key is the family.
+  // Source files by metric family.
+  std::map<std::string, std::vector<std::string>, std::less<>> sources_;
   std::vector<ReadFile> read_;
 };
 

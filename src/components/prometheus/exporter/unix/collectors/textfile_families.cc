@@ -92,7 +92,7 @@ class FamilyReader {
   }
 
   void add_series();
-  // Takes the label that tells the parts of a whole apart out of the others.
+  // Removes the label `le` or `quantile` from the labels, and returns its value.
   std::optional<double> take_bound(LabelText& labels, std::string_view name);
   TextPoint& point(TextFamily& family, LabelText labels);
 
@@ -100,7 +100,7 @@ class FamilyReader {
   LabelBuilder keeper_;
   std::vector<TextFamily> families_;
   std::map<std::string, size_t, std::less<>> places_;
-  std::map<std::string, std::map<LabelText, size_t>> points_;  // Those of histograms and summaries.
+  std::map<std::string, std::map<LabelText, size_t>> points_;  // Only for histograms and summaries.
 };
 
 std::optional<double> FamilyReader::take_bound(LabelText& labels, std::string_view name) {
@@ -143,7 +143,8 @@ void FamilyReader::add_series() {
   }
 }
 
-// The labels of a point, those included that only others have, and room for one more.
+// Returns a point's labels, plus empty ones for those only other points have, with room for one
+// more.
 std::vector<Label> labels_of(const TextPoint& point, const std::set<std::string_view>& names) {
   std::vector<Label> labels(point.labels.begin(), point.labels.end());
   for (const std::string_view name : names) {

@@ -17,7 +17,7 @@ using LabelText = std::vector<std::pair<std::string, std::string>>;
 // One metric of a family: a number, or what a histogram or summary consists of.
 struct TextPoint {
   LabelText labels;
-  double value = 0;                // The value, if it is a number.
+  double value = 0;                // Unused for histograms and summaries.
   std::map<double, double> parts;  // The key is the boundary or quantile.
   double sum = 0;
   std::optional<double> count;
@@ -30,8 +30,8 @@ struct TextFamily {
   std::vector<TextPoint> points;
 };
 
-// All of a file, or the first error in it. Timestamps are refused: a file that is not written any
-// more would look fresh.
+// Parses a whole file, or returns its first error. Timestamps are refused: a file that is no longer
+// written would look fresh.
 Result<std::vector<TextFamily>> parse_text_families(std::string_view text);
 
 // Adds the family; metrics without a label that others of the family have get it empty.

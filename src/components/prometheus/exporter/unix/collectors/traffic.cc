@@ -121,7 +121,7 @@ std::string_view route_protocol(unsigned protocol) {
   return found == names.end() ? "unknown" : found->second;
 }
 
-// One way that packets may take.
+// A route with one next hop.
 struct Route {
   std::string device;
   std::string source;
@@ -134,7 +134,7 @@ struct Route {
   auto operator<=>(const Route&) const = default;
 };
 
-// The ways of a route with several of them.
+// Reads the next hops of a multipath route.
 void read_ways(std::span<const char> payload, const Route& route, std::vector<Route>& ways) {
   size_t at = 0;
   while (at + sizeof(rtnexthop) <= payload.size()) {
@@ -211,7 +211,7 @@ Result<> collect_qdisc(const Paths&, Metrics& out) {
 
 Result<> collect_network_route(const Paths&, Metrics& out) {
   const rtmsg request{};
-  std::set<Route> routes;  // Several tables may have the same.
+  std::set<Route> routes;  // Several routing tables may have the same route.
   std::map<std::string, double> counts;
   TRY(netlink_dump(NETLINK_ROUTE, RTM_GETROUTE, bytes_of(request), [&](const nlmsghdr& message) {
     for (Route& route : read_route(message)) {

@@ -104,7 +104,7 @@ std::optional<double> bits_per_second(const Attributes& station, uint16_t type) 
   const auto found = station.find(type);
   if (found == station.end()) return std::nullopt;
   const Attributes rate = read_nested(found->second);
-  // In units of 100 kbit/s; the older attribute is too small for fast ones.
+  // Bitrates are in units of 100 kbit/s. The older 16-bit attribute is too small for fast links.
   if (const auto units = number_of<uint32_t>(rate, NL80211_RATE_INFO_BITRATE32))
     return *units * 100'000.0;
   if (const auto units = number_of<uint16_t>(rate, NL80211_RATE_INFO_BITRATE))
@@ -185,7 +185,7 @@ Result<> collect_wifi(const Paths&, Metrics& out) {
   TRY(list(*family, NL80211_CMD_GET_INTERFACE, 0, [&](const Attributes& attributes) {
     const auto index = number_of<uint32_t>(attributes, NL80211_ATTR_IFINDEX);
     const auto name = attributes.find(NL80211_ATTR_IFNAME);
-    if (!index || name == attributes.end()) return;  // Some have no name to go by.
+    if (!index || name == attributes.end()) return;  // Some interfaces have no name.
     const Bytes text = name->second;
     devices.push_back(
         {.index = *index,

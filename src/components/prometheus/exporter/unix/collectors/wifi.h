@@ -11,12 +11,12 @@ namespace alloy::prometheus::exporter_unix {
 
 // An interface's own station in a network that it has joined.
 struct WifiNetwork {
-  std::string bssid;  // "02:00:00:00:00:01"
+  std::string bssid;  // A MAC address such as "02:00:00:00:00:01".
   std::string ssid;
   std::string mode;
 };
 
-// From the attribute of a scan's result; nothing if the interface has not joined that network.
+// Parses a scan result's attribute. Returns nothing if the interface hasn't joined that network.
 std::optional<WifiNetwork> read_wifi_network(std::span<const char> attribute);
 // Adds the metrics of a station, from its attribute.
 void add_wifi_station(const std::string& device, const std::string& address,

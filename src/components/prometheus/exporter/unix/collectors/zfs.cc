@@ -15,7 +15,7 @@ std::string with_underscores(std::string_view name) {
   return clean;
 }
 
-// "name type data" and a line for each; only 64-bit numbers are told. Calls each(name, data).
+// Calls each(name, data) for the lines after the header "name type data" with 64-bit numbers.
 template <class Each>
 Result<> for_each_statistic(std::string_view text, bool takes_signed, Each each) {
   bool has_begun = false;
@@ -46,7 +46,7 @@ Result<> for_each_statistic(std::string_view text, bool takes_signed, Each each)
 Result<> add_statistics(const std::string& folder, std::string_view subsystem,
                         std::string_view file, Metrics& out) {
   const std::string path = Paths::join(folder, file);
-  if (!exists(path)) return {};  // Versions differ in what they have.
+  if (!exists(path)) return {};  // ZFS versions differ in their files.
   TRY(const std::string text, read_text(path));
   return for_each_statistic(
       text, /*takes_signed=*/true,
@@ -61,7 +61,7 @@ Result<> add_statistics(const std::string& folder, std::string_view subsystem,
       });
 }
 
-// A line of names, and one of numbers.
+// The file has a line of names and a line of numbers.
 Result<> add_pool_io(const std::string& path, const std::string& pool, Metrics& out) {
   TRY(const std::string text, read_text(path));
   std::vector<std::string_view> names;
