@@ -10,7 +10,7 @@
 
 namespace alloy::app {
 
-// Returns null for plain connections.
+// Returns the TLS context for cluster connections, or null if they are unencrypted.
 Result<std::shared_ptr<const net::TlsPeerContext>> cluster_tls(const ClusterOptions& o);
 
 // `tls` is null for plain connections.

@@ -198,7 +198,7 @@ std::string with_escaped_references(std::string_view text) {
   return escaped;
 }
 
-// Keys have no references, so merging has left their escapes.
+// Turns "$$" into "$" in keys, which merging skips because keys have no references.
 void unescape_keys(YamlNode& node) {
   for (YamlNode& item : node.items) unescape_keys(item);
   for (YamlMember& member : node.members) {

@@ -24,7 +24,7 @@ struct CollectorSources {
 struct CollectorConfig {
   runtime::ConfigSource source;
   std::vector<std::string> warnings;
-  std::vector<convert::otelcol::Replacement> replacements;  // `source` has their values filled in.
+  std::vector<convert::otelcol::Replacement> replacements;  // References expanded in `source`.
   convert::KnownGuards guards;
   std::string wal_directory;  // The folder that an exporter's `wal` names. It may be empty.
   std::vector<std::string> log_paths;
@@ -32,11 +32,11 @@ struct CollectorConfig {
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };
 
-// A trial load also finds what components only refuse when they are built. It runs a program of its
-// own, so it is for the time before the real one starts.
+// A trial load also finds errors that only appear when components are built. It runs a separate
+// instance of the program, so it must happen before the real one starts.
 enum class CollectorCheck : unsigned char { text, trial_load };
 
-// Blocks.
+// Reads and merges the Collector's configuration sources. The call blocks.
 Result<convert::otelcol::MergedSources> read_collector_sources(const CollectorSources& sources,
                                                                FinishedFiles* files = nullptr);
 

@@ -20,7 +20,8 @@ namespace {
 constexpr Duration config_poll_frequency = 5s;
 // New content must stay unchanged this long, or the file is still being written.
 constexpr Duration content_rest_time = 300ms;
-// A generator may pause between two blocks, but a program may also never close the file.
+// The wait for a writer to close the file is long, as it may pause, but limited, as it may never do
+// so.
 constexpr Duration writer_wait_max = 1min;
 // The pause between attempts to load the same content doubles up to this limit.
 constexpr Duration config_retry_pause_max = 5min;
@@ -35,8 +36,8 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
-// A file cut off between two blocks is still valid. Only the `http` block's protection can get lost
-// that way, since other guards are inside their components or are referred to.
+// A file cut off between two blocks is still valid. Only the `http` block's authentication can be
+// lost that way: other such settings are inside their components or are referred to.
 bool configures_server(const syntax::SourcePointer& source) {
   const auto file = syntax::parse_file(source);
   return file && std::ranges::any_of((*file)->body(), [](const syntax::Statement* statement) {
@@ -143,7 +144,7 @@ bool ConfigWatcher::may_be_unfinished(const Contents& contents) const {
   return true;
 }
 
-// Returns the contents when they have changed or the file is closed, or else after a while.
+// Returns the contents once they change or the writer closes the file, or after a timeout.
 Task<ConfigWatcher::Contents> ConfigWatcher::wait_for_writer(Contents written, StopToken stop) {
   for (Duration waited{}; waited < writer_wait_max; waited += content_rest_time) {
     if (co_await options_.clock.sleep(content_rest_time, stop) != Wake::elapsed)
@@ -162,7 +163,7 @@ bool ConfigWatcher::is_retry_due() {
 }
 
 // `generator > config.alloy` leaves the file without blocks for as long as the generator needs, and
-// for good if it fails. One of the missing blocks may be a guard.
+// for good if it fails. One of the missing blocks may set up authentication.
 void ConfigWatcher::request_reload(const Contents& contents, std::string_view why) {
   retry_ = Retry::useless;
   if (contents.is_empty)

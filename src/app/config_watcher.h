@@ -16,16 +16,16 @@
 
 namespace alloy::app {
 
-// Tells whether the files lack the block `http` that remember_server_block() has noted.
+// Tells whether the files have lost the `http` block that remember_server_block() recorded.
 bool has_lost_server_block(std::span<const syntax::SourcePointer> files,
                            const std::string& storage_path);
 
-// Refuses files that would take the server's guards away while one of them is being written.
-// Blocks.
+// Refuses a configuration that would lose the HTTP server's authentication or TLS because one of
+// its files is only half written. Blocks.
 Result<> check_server_block(const runtime::ConfigSource& next,
                             std::span<const syntax::SourcePointer> in_force,
                             const std::string& storage_path);
-// Stores what that check needs at the next start. Blocks, and returns warnings.
+// Stores what check_server_block() needs at the next start. Blocks, and returns warnings.
 std::vector<std::string> remember_server_block(std::span<const syntax::SourcePointer> in_force,
                                                const std::string& storage_path);
 

@@ -23,7 +23,7 @@ Result<runtime::ConfigSource> read_any_config(
     const SourceOptions& options, const std::string& path,
     const std::function<void(const std::string&)>& warn = {}, StoredGuards* guards = nullptr);
 
-// Converts a file as a load would, but leaves no trace.
+// Converts a file as a load would, but stores nothing.
 Result<runtime::ConfigSource> convert_for_plan(const SourceOptions& options,
                                                const syntax::Source& file,
                                                const StoredGuards& guards);

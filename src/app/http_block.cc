@@ -26,7 +26,8 @@ struct BasicArguments {
 
 struct FilterArguments {
   std::optional<std::vector<GuardPath>> paths;
-  std::optional<bool> authenticate_matching_paths = true;  // nullopt stands for null.
+  // nullopt means null in the configuration.
+  std::optional<bool> authenticate_matching_paths = true;
 
   static constexpr auto schema() {
     return fields(
@@ -73,7 +74,8 @@ struct CurveText {
   bool operator==(const CurveText&) const = default;
 };
 struct ClientAuthText {
-  net::ClientAuth policy = net::ClientAuth::refuse_all;  // A null value refuses all clients.
+  // A setting that is null refuses all clients.
+  net::ClientAuth policy = net::ClientAuth::refuse_all;
   bool operator==(const ClientAuthText&) const = default;
 };
 
@@ -313,7 +315,7 @@ class HttpBlock final : public runtime::ConfiguredService {
     logger_.info(arguments.tls ? "applying TLS config to HTTP server"
                                : "applying non-TLS config to HTTP server");
     http_.set_auth(auth_of(arguments));
-    // Removing a filter exposes no path, so it is left out of the check for empty guards.
+    // Removing `filter` exposes no path, so the check for empty authentication settings skips it.
     if (arguments.auth && arguments.auth->filter) {
       warn_of_moved_paths(*arguments.auth->filter);
       warn_of_empty_paths(*std::exchange(arguments.auth->filter, std::nullopt));

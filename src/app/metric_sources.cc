@@ -35,7 +35,7 @@ void add_series_metrics(const SeriesStore& series, const Logger& logger, MetricR
     add(ReachedLimits::Kind::short_lookahead, "alloy_regex_short_lookahead_total",
         "Texts in which finding all matches took so long that the search looked ahead less far.");
   });
-  // Nothing is kept for series that are gone: the check is always up to date.
+  // No state is kept for series that are gone, so this metric always reports the current time.
   registry.function("alloy_labelstore_last_stale_check_timestamp",
                     "When stale series were last looked for.", MetricType::gauge, [] {
                       return static_cast<double>(to_unix_milliseconds(real_clock().wall())) / 1000;

@@ -7,7 +7,8 @@
 
 namespace alloy::app {
 
-// A sender needs several times its request's size, and each scrape of a page holds a data point.
+// Derives the size limits for output from the memory limit. A sender needs several times its
+// request's size, and each running scrape of a metrics page holds one data point.
 inline otelcol::OutputLimits output_limits_within(size_t memory_bytes) {
   using otelcol::OutputLimits;
   return {

@@ -24,7 +24,7 @@ Result<> check_peer_discovery(std::string_view text);
 std::function<Task<Result<PeerAddresses>>(StopToken)> peer_discovery(Executor& executor,
                                                                      std::string text);
 
-// The addresses in a list of pods (JSON of the API server): of those that run and are ready; with a
+// Returns the addresses of the running, ready pods in the API server's JSON list. An address has a
 // port if an annotation names one.
 Result<PeerAddresses> pod_addresses(std::string_view pods, bool host_network);
 

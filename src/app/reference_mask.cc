@@ -117,7 +117,7 @@ std::vector<std::string> forms_of(const std::string& value) {
     forms.insert(forms.end(), {escaped->path.substr(1),
                                net::Url{.path = escaped->path}.escaped_path().substr(1)});
   add_forms_within_url(value, forms);
-  // A setting shows a duration in its usual form.
+  // A duration is shown in its normalised form, so that form is masked too.
   if (const auto duration = parse_duration(value);
       duration && !convert::otelcol::is_common_word(value))
     forms.push_back(format_duration(*duration));
@@ -219,7 +219,7 @@ void ReferenceMask::add(std::span<const convert::otelcol::Replacement> replaceme
     if (std::string word = as_name_of_metric(each.value); !word.empty())
       references_.add(R"(__name__=\")" + word + "_", R"(__name__=\")" + reference + "_");
     for (const std::string& form : forms_of(each.value)) {
-      references_.add(form, each.reference);  // Labels have no escapes.
+      references_.add(form, each.reference);  // In labels, the value appears unescaped.
       const std::string quoted = without_quotes(quote(form));
       for (const std::string& spelling :
            {json_spelling(form), html_safe(json_spelling(form)), quoted, json_spelling(quoted),

@@ -42,7 +42,8 @@ std::function<std::string(std::string)> masking(const ReferenceMask* mask);
 std::function<std::string(std::string)> masking_lines(const ReferenceMask* mask);
 std::function<std::string(std::string)> masking_log(const ReferenceMask* mask);
 
-// Passes metrics on, with references in all labels but those with the program's own words.
+// Passes metrics on, with substituted values masked by their references in all labels except those
+// whose values the program itself defines.
 class MaskingSink final : public MetricSink {
  public:
   MaskingSink(const ReferenceMask& mask, MetricSink& out) : mask_(mask), out_(out) {}

@@ -31,7 +31,7 @@ struct SourceOptions {
   std::string extra_args;
   Stability stability = Stability::generally_available;
   bool community_components = false;
-  // If set, this reads the configuration in place of the path and format, and reports to `warn`.
+  // If set, this function reads the configuration instead, and passes its warnings to `warn`.
   std::function<Result<runtime::ConfigSource>(const std::function<void(const std::string&)>& warn)>
       read = {};
   // Rewrites the errors of a load for a user who has never seen the text that `read` returned.
@@ -86,7 +86,7 @@ struct RunOptions {
   std::string storage_path = "data-alloy/";
   bool storage_is_synced = false;
   bool always_counts_cost = false;
-  // `alloy otel` brings a service of its own.
+  // `alloy otel` uses this function to add a service of its own.
   std::function<void(Services&)> add_services = [](Services&) {};
   // If set, this function gets the log lines instead of standard error.
   std::function<void(std::string_view line)> write_log = {};
@@ -97,7 +97,7 @@ struct RunOptions {
   bool metric_validation_scheme = false;  // This flag is accepted but has no effect.
 };
 
-// Flags bound to the options, which must stay where they are.
+// Returns flags that write into `options`, which therefore must not be moved.
 FlagSet source_flags(SourceOptions& options);
 // Returns only the flags that say which features may be used.
 FlagSet feature_flags(SourceOptions& options);
@@ -106,7 +106,7 @@ FlagSet run_flags(RunOptions& options);
 // All flags and their values, "name=value" each on a line.
 std::string describe_flags(RunOptions options);
 
-// Refuses what needs another --stability.level, contradicts itself or can't be honoured.
+// Refuses options that need another --stability.level, conflict or can't be honoured.
 Result<> check_options(const RunOptions& options);
 
 }  // namespace alloy::app

@@ -22,7 +22,7 @@ class ServiceBlocks {
   std::vector<std::unique_ptr<runtime::ConfiguredService>> blocks_;
 };
 
-// Returns the names and schemas of these blocks, for checking a configuration without running it.
+// Returns the names and schemas of the service blocks, to check a configuration without running it.
 std::vector<runtime::ServiceBlock> describe_service_blocks();
 
 // Returns the schema of a component, a service or another top-level block; null if it is unknown.

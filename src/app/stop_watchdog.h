@@ -22,7 +22,7 @@ class StopWatchdog {
  private:
   std::promise<void> end_;
   const std::future<void> ended_ = end_.get_future();
-  std::thread thread_;  // A thread of the pool would be of no use if all of them are stuck.
+  std::thread thread_;  // The pool's threads can't be used, as they may all be stuck.
 };
 
 }  // namespace alloy::app

@@ -30,9 +30,9 @@ bool is_about_files(std::string_view message) {
          message.contains("permission denied");
 }
 
-// Names the source of an expression's value. They are ordered from the most certain to the least.
+// Says where an expression's value comes from, ordered from the most to the least predictable.
 enum class Dependence : unsigned char {
-  text,     // The value is the same in a trial as in the running program.
+  text,     // The value is the same in a trial load as at run time.
   modules,  // The value comes from a module's arguments or exports, or from a foreach item.
   outside,  // The value comes from the machine, or from an export that is empty in a trial.
 };
@@ -56,7 +56,7 @@ class TrialJudge {
 
   const EvaluationBudget& budget() const { return budget_; }
 
-  // Returns the ids of the components whose arguments are in the text, wherever the id occurs.
+  // Returns the component ids for which every block has arguments that the text alone determines.
   std::set<std::string, std::less<>> known_components() const {
     std::set<std::string, std::less<>> known;
     std::set<std::string, std::less<>> unknown;
@@ -90,7 +90,7 @@ class TrialJudge {
  private:
   struct Text {
     syntax::FilePointer file;
-    std::optional<syntax::Range> import;  // The import.string in a file that leads to this text.
+    std::optional<syntax::Range> import;  // The import.string that this text comes from.
     // Maps each offset to the index of the innermost block from there on.
     std::map<uint32_t, std::optional<size_t>> innermost = {{0, std::nullopt}};
 
@@ -128,7 +128,7 @@ class TrialJudge {
     });
   }
 
-  // A trial has no network, and the files of modules may be elsewhere when the program runs.
+  // Only inline imports are followed: a trial has no network, and module files may be elsewhere.
   void add_import(const runtime::ModelBlock& import, size_t text) {
     const syntax::BlockStatement& block = *import.statement;
     auto content = text_of(import.imported_text());
@@ -199,7 +199,7 @@ class TrialJudge {
     return most;
   }
 
-  // Returns the innermost block at the position, or null if several same-named texts have one.
+  // Returns the innermost block at the position, or null if several files of that name have one.
   const Block* block_at(const syntax::Range& place) const {
     const auto named = texts_by_name_.find(place.file);
     if (named == texts_by_name_.end()) return nullptr;
@@ -240,7 +240,7 @@ class TrialJudge {
   // The configuration defines these names: declares, imports and the variables of foreach.
   std::set<std::string, std::less<>> own_names_;
   std::set<std::string, std::less<>> settings_ = {"logging", "tracing"};  // Program-wide blocks.
-  bool are_modules_known_ = true;  // Nothing from outside goes into or comes out of any module.
+  bool are_modules_known_ = true;  // No module's input or output depends on the machine.
   bool has_outside_import_ = false;
 };
 

@@ -21,7 +21,7 @@ class UsedMemory {
     const uint64_t peak = std::max(series_bytes_peak_.load(), series_bytes);
     series_bytes_peak_ = peak;
     const uint64_t reusable = std::min(peak - series_bytes, resident);
-    // Other code may have used that room meanwhile, so it doesn't count once the limit is exceeded.
+    // Other code may have reused the memory of freed series, so beyond the limit it counts as used.
     const bool is_beyond = resident > limit_bytes_ + limit_bytes_ / 20;
     MemoryClaim::set_reusable_bytes(is_beyond ? 0 : reusable);
     return is_beyond ? resident : resident - reusable;

@@ -59,7 +59,7 @@ Error Error::with_refused_items(size_t items, std::string message) && {
 
 void Error::join(const Error& other) {
   message_ = abridged(message_ + "\n" + other.message_, message_bytes_max);
-  // A receiver that is only full may still take the batch, also if another one never will.
+  // `full` overrides `invalid`: a full receiver may take the batch later, even if another won't.
   if (kind_ == ErrorKind::invalid ||
       (kind_ == ErrorKind::full && other.kind_ != ErrorKind::invalid))
     kind_ = other.kind_;

@@ -10,7 +10,7 @@ namespace alloy {
 struct FlowMeaning {
   enum Signal : unsigned char { metrics, logs, traces, profiles };
   enum Part : unsigned char {
-    none,  // The metric doesn't count data.
+    none,  // The metric doesn't count telemetry.
     in,
     out,
     waiting,   // The data is in a queue right now.

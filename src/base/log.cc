@@ -36,7 +36,7 @@ std::string_view level_name(LogLevel level) {
 // Records of one cause begin alike, so they count as one kind and share a limit.
 uint64_t kind_of(std::string_view message,
                  std::span<const std::pair<std::string, std::string>> context) {
-  constexpr size_t beginning = 40;  // The rest of a message may quote external input.
+  constexpr size_t beginning = 40;  // Later text may vary with external input.
   const std::hash<std::string_view> hash;
   uint64_t kind = hash(message.substr(0, beginning));
   for (const auto& [key, value] : context) kind = kind * 31 + hash(value);

@@ -87,7 +87,7 @@ struct MetricView {
   std::string_view name;  // The name of the family.
   std::string_view help;
   MetricType type = MetricType::gauge;
-  std::string_view suffix = {};  // "_bucket", "_sum", "_count" or nothing.
+  std::string_view suffix = {};  // The name's suffix: "_bucket", "_sum", "_count" or none.
   std::span<const MetricLabel> constant = {};
   std::span<const MetricLabel> own = {};
   std::string_view bound = {};  // The value of the label "le", for buckets.

@@ -10,8 +10,8 @@
 
 namespace alloy {
 
-// Rules and patterns are values that any component may get and apply, so one object serves the
-// whole process. Thread-safe.
+// Collects the limits that relabel rules and patterns hit. Any component may apply those, so one
+// thread-safe object serves the whole process.
 class ReachedLimits {
  public:
   enum class Kind : unsigned char { relabel_too_long, short_lookahead };

@@ -21,7 +21,7 @@ class SingleThread final : public asio::execution_context::service {
 }  // namespace
 
 bool has_single_thread(const AnyExecutor& executor) {
-  // A strand always gives false, since the mark on its context is about the whole context.
+  // A strand always gives false, since the SingleThread tag describes only its whole context.
   const auto* plain = executor.target<asio::io_context::executor_type>();
   return plain != nullptr && asio::has_service<SingleThread>(plain->context());
 }

@@ -98,7 +98,7 @@ class Gate {
 
   // Returns an empty Pass if the gate is closed or closing. Any thread may call it.
   Pass enter();
-  // Makes further enter() calls fail, then waits until all passes are destroyed.
+  // Makes further enter() calls fail, then waits until every Pass from enter() is destroyed.
   Task<> close();
 
  private:

@@ -37,7 +37,7 @@ size_t count_unescaped(std::string_view text) {
   const auto is_plain = [](char c) -> bool {
     return (c >= ' ') & (c <= '~') & (c != '"') & (c != '\\');
   };
-  // Without branches, the compiler checks a whole block at once.
+  // Without branches, the compiler can vectorise the check of a whole block.
   constexpr size_t block = 16;
   size_t count = 0;
   for (; count + block <= text.size(); count += block) {

@@ -14,9 +14,9 @@ namespace {
 // Receiving nodes are filled up to the same levels.
 constexpr double goal_level = 1.04;
 constexpr double full_level = 1.10;
-// The emptiest node has at most its fair share, so a piece of up to this fraction always fits.
+// The emptiest node has at most its fair share, so a work item up to this fraction always fits.
 constexpr double small_part = full_level - 1;
-// Smaller improvements, as parts of a share, aren't worth a move.
+// A move must improve the balance by at least this fraction of a node's fair share.
 constexpr double gain_min = 0.02;
 // A target that has shrunk below this fraction of a node's share returns to its group.
 constexpr double pinned_part_min = 0.005;
@@ -56,7 +56,7 @@ Balance::Balance(const Plan& plan, const Reports& reports) : plan_(plan), report
     const LoadReport& report = *reports.at(bin.name);
     bin.share = load * report.profile.weight / weight;
     for (const Piece& piece : report.pieces) add(bin, {&piece, &bin});
-    // Load outside of pieces, such as singletons' targets, can't move, so it counts as large.
+    // Load that can't move, such as singletons' targets, counts as a large work item.
     bin.large_load += std::max(static_cast<double>(report.load) - bin.load, 0.0);
     bin.load = static_cast<double>(report.load);
     zones_[""].push_back(&bin);
@@ -97,7 +97,7 @@ void Balance::move(Bin& from, size_t index, Bin& to, MoveReason reason) {
   add(to, held);
 }
 
-// Returns the node that would be the emptiest with the piece, unless it would exceed the level.
+// Returns the node that would be least loaded after taking `piece`, unless it exceeds `level_max`.
 Balance::Bin* Balance::find_room(const Piece& piece, Reach reach, Measure measure,
                                  double level_max) {
   const auto zone = zones_.find(reach == Reach::own_zone ? piece.zone : std::string_view());
@@ -118,12 +118,12 @@ Balance::Bin* Balance::find_room(const Piece& piece, Reach reach, Measure measur
 bool Balance::move_one_large(Bin& from) {
   const double level = from.large_load / from.share;
   if (level <= overload_level) return false;
-  // Pieces from other zones go first and those of the node's own zone last, the smaller ones first.
+  // Work from other zones moves first and that of the node's own zone last, smaller loads first.
   std::ranges::sort(from.pieces, {}, [&](const Held& held) {
     const std::string& zone = held.piece->zone;
     return std::tuple(!zone.empty() && zone == from.zone, zone.empty(), held.piece->load);
   });
-  // Where nothing fits, the move must clearly lower the highest level.
+  // If a target fits on no node, moving it must clearly lower the highest load level.
   const double level_max = std::max(full_level, level / overload_level);
   for (size_t i = 0; i < from.pieces.size(); ++i) {
     const Piece& piece = *from.pieces[i].piece;
@@ -138,7 +138,7 @@ bool Balance::move_one_large(Bin& from) {
   return false;
 }
 
-// Gives away the largest pieces that fit elsewhere, until the node is down to the goal.
+// Moves the largest work items that fit on other nodes, until this node's load reaches `goal`.
 void Balance::shed(Bin& from, Reach reach, double goal) {
   std::ranges::sort(from.pieces, {}, [](const Held& held) { return held.piece->load; });
   for (size_t i = from.pieces.size(); i-- > 0 && from.level() > goal;) {

@@ -1,6 +1,6 @@
-// Decides which pieces move. A node's level is its load divided by its fair share. Only nodes above
-// `overload_level` give anything away, and then enough to end well below it, so that a load that
-// wavers doesn't make pieces go back and forth.
+// Decides which pieces of work move between nodes. A node's level is its load divided by its fair
+// share. Only nodes above `overload_level` give work away, and then enough to end well below it, so
+// that a fluctuating load doesn't move work back and forth.
 #pragma once
 
 #include <set>
@@ -37,13 +37,13 @@ class Balance {
     std::string zone;
     double share = 0;
     double load = 0;
-    double large_load = 0;  // The part of the load that is in large pieces.
+    double large_load = 0;  // The part of the load from large work items.
     size_t pins = 0;
     std::vector<Held> pieces = {};
 
     double level() const { return load / share; }
   };
-  // Says which load of a node counts.
+  // Selects which of a node's load figures is compared.
   using Measure = double Bin::*;
   enum class Reach : uint8_t { own_zone, anywhere };
 
@@ -60,7 +60,7 @@ class Balance {
   const Plan& plan_;
   const Reports& reports_;
   std::vector<Bin> bins_;
-  std::map<std::string, std::vector<Bin*>, std::less<>> zones_;  // The zone "" has all nodes.
+  std::map<std::string, std::vector<Bin*>, std::less<>> zones_;  // Zone "" lists all nodes.
   std::set<Bin*> to_relieve_;
   double mean_share_ = 0;
   size_t pins_max_ = 0;  // The maximum number of pins per node.

@@ -8,7 +8,7 @@ namespace {
 
 // The time that a new configuration may take to reach all nodes.
 constexpr Duration rollout_max = 2min;
-// After this long without a difference, the nodes are assumed to have agreed in between.
+// After this long without differing configurations, the nodes are assumed to have agreed meanwhile.
 constexpr Duration forgotten_after = 5min;
 constexpr Duration warning_interval = 10min;
 constexpr size_t hash_bytes_max = 128;

@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration report_interval_min = 3s;
 constexpr Duration report_interval_per_node = 20ms;
-// A report is outdated after so many intervals.
+// A load report is outdated after this many report intervals.
 constexpr int report_lifetime = 3;
 // Plans are made without a node that hasn't answered for this long.
 constexpr Duration first_report_timeout = 10s;
@@ -91,7 +91,7 @@ std::optional<Plan> Coordinator::plan_for_members() const {
         news[name] = contact.report->profile;
       continue;
     }
-    // A node that hasn't answered yet may be one that uses the ring.
+    // A node that hasn't answered yet may share work by the hash ring rather than by load.
     if (roster_.ring_node.empty() && clock_.steady() < contact.heard + first_report_timeout)
       return std::nullopt;
     if (ring_node.empty() && name == current.ring_node) ring_node = name;
@@ -104,7 +104,7 @@ std::optional<Plan> Coordinator::plan_for_members() const {
             .pins = current.pins,
             .largest = current.largest};
   for (const auto& [name, profile] : news) plan.members[name].profile = profile;
-  // Nodes that are gone usually stay until the next round, because their load is still counted.
+  // Departed nodes usually stay in the plan until the next balancing, as their load still counts.
   if (!ring_node.empty() || plan.members.size() > plan_members_max)
     std::erase_if(plan.members,
                   [this](const auto& member) { return !contacts_.contains(member.first); });
@@ -216,7 +216,7 @@ std::vector<Coordinator::Letter> Coordinator::write_letters() {
   const SteadyTime now = clock_.steady();
   const Plan& plan = schedule_.latest();
   const Duration lifetime = report_lifetime * report_interval(contacts_.size());
-  // The key is a node's present plan.
+  // The encoded plan updates, keyed by the id of the plan that a node has now.
   std::map<uint64_t, std::shared_ptr<const std::string>> updates;
   std::vector<Letter> letters;
   size_t under_way = 0;

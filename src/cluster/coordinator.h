@@ -28,9 +28,9 @@ class Coordinator {
   Coordinator(Options options, const Clock& clock, PlanSchedule& schedule);
 
   struct Roster {
-    std::vector<std::string> peers;  // Nodes in any role, except those known to use the ring.
-    std::vector<std::string> participants;  // The names are sorted.
-    std::string ring_node = {};             // One of the nodes that use the plain ring.
+    std::vector<std::string> peers;         // All nodes, except those known to use the hash ring.
+    std::vector<std::string> participants;  // The participating nodes, sorted by name.
+    std::string ring_node = {};  // Some node that assigns work by hash ring, not by load.
   };
   void set_roster(Roster roster);
   void on_report(std::string_view node, LoadReport report);
@@ -43,7 +43,7 @@ class Coordinator {
   };
   // Returns the messages to send. Call it a few times per second while a plan is pending.
   std::vector<Letter> tick();
-  // Call one of these two for each message. Until then, its node is sent no further message.
+  // Report each message with one of these two methods. Until then, its node gets no further one.
   void on_delivered(const Letter& letter);
   void on_failed(const Letter& letter);
 

@@ -43,8 +43,8 @@ class Announcements {
  public:
   // Returns false, and ignores the announcement, if it makes no sense.
   bool add(const Announcement& announcement, WallTime now);
-  // Tells whether the node has already sent this announcement or a later one. Somebody else is then
-  // repeating it.
+  // Tells whether the node has already sent this announcement or a later one, which makes this one
+  // a replay by somebody else.
   bool is_replayed(const Announcement& announcement) const;
   // Sets the nodes that have answered that they don't support announcements. A node that later
   // announces something has been replaced by one that does support them.

@@ -14,9 +14,9 @@ inline constexpr size_t name_bytes_max = 512;
 inline constexpr size_t label_bytes_max = 255;
 // The limit for roles received from nodes that aren't members yet; more push out the oldest.
 inline constexpr size_t strangers_max = 1024;
-// Pings on behalf of others that are not answered yet.
+// The limit for unanswered pings that this node has sent on behalf of others.
 inline constexpr size_t relays_max = 1024;
-// Messages that wait to be gossiped; more push out those told most often.
+// Limits the messages waiting to be gossiped; new ones evict those already sent most often.
 inline constexpr size_t broadcasts_max = 2 * members_max;
 
 // The size of a plan (plan.h), which lists nodes that have left for a while.

@@ -9,7 +9,7 @@ namespace {
 
 // A target is balanced individually if this many targets of its size would fill a node.
 constexpr Load large_targets_per_node = 25;
-// The limit for large targets on a node whose load is far above the plan's.
+// The most targets that are balanced individually on a node whose load is far above the plan's.
 constexpr Load large_targets_max = 100;
 // A report is settled if at most one in this many targets still awaits its first measurement.
 constexpr size_t targets_per_pending = 100;
@@ -50,7 +50,7 @@ LoadReport make_load_report(std::vector<TargetCost> costs, const Placement& plac
                     .load = fixed};
   size_t pending = 0;
   for (TargetCost& cost : costs) {
-    // A large target keeps its room while it is down or has just arrived.
+    // A large target keeps its reserved load while it is down or has just arrived.
     if (const auto pin = pins.find(cost.key); pin != pins.end() && cost.load == 0)
       cost.load = pin->second.load;
     else if (cost.is_pending)

@@ -6,8 +6,8 @@
 
 namespace alloy::cluster {
 
-// Fills in the load, the pieces and the placement that they refer to. Targets that the placement
-// gives to other nodes are left out; those with the same key count as one.
+// Builds a node's load report from its targets' costs. Targets that the placement assigns to other
+// nodes are left out, and those with the same key count as one.
 LoadReport make_load_report(std::vector<TargetCost> costs, const Placement& placement,
                             std::string_view node);
 

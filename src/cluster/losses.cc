@@ -32,7 +32,7 @@ void Losses::follow(Names participants, const Names& others, SteadyTime now) {
 
 bool Losses::is_outweighed() const {
   if (participants_.empty()) return false;
-  // If all of several nodes seem to have ended, a firewall is the likelier cause.
+  // If all other nodes (at least two) seem to have exited, a firewall is the likelier cause.
   if (participants_.size() == 1 && lost_.size() > 1) return true;
   Names silent;
   for (const auto& [name, loss] : lost_)

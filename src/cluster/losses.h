@@ -13,9 +13,9 @@ class Losses {
  public:
   using Names = std::set<std::string>;
 
-  // `others` are nodes that are present but don't take part, such as those that are leaving.
+  // Updates the set of nodes. `others` are present but don't take part, such as leaving nodes.
   void follow(Names participants, const Names& others, SteadyTime now);
-  // A node whose address refuses connections has ended, and isn't behind a split.
+  // A node whose address refuses connections has exited, rather than being cut off by the network.
   void note_refusal(const std::string& node, SteadyTime now) { refusals_[node] = now; }
   // Tells whether this node is on a losing side of a split. That lasts until enough nodes join.
   bool is_cut_off() const { return is_cut_off_; }
@@ -34,8 +34,8 @@ class Losses {
   std::map<std::string, SteadyTime> refusals_;
 };
 
-// Tells whether one side of a split goes on instead of the other. Of equal halves, the one with the
-// first name does.
+// Tells whether this side of a network split keeps working instead of the other. Of equal halves,
+// the one with the first node name wins.
 bool outweighs(const Losses::Names& side, const Losses::Names& other);
 
 }  // namespace alloy::cluster

@@ -114,7 +114,7 @@ void Node::push_pull(const Address& with, bool join, std::function<void(Result<>
                       });
 }
 
-// A table may contain many changes, which are reported as one.
+// Merges another node's member table, and reports all changes in it as one.
 Result<> Node::merge(const PushPull& remote) {
   is_merging_ = true;
   auto merged = merge_table(remote);

@@ -22,7 +22,7 @@ namespace alloy::cluster {
 class Transport {
  public:
   virtual ~Transport() = default;
-  // Sends and forgets; what can't be delivered is lost.
+  // Sends a packet without waiting for an answer; an undeliverable one is lost.
   virtual void send_packet(const Address& to, std::string packet) = 0;
   // Sends `request` on a stream of its own and gives back what the other side answered, or why it
   // did not. Called back on the node's strand, within stream_timeout.
@@ -65,14 +65,14 @@ class Node final : private MembershipHost {
   Result<> change_role(NodeRole to, std::function<void()> told);
   // Tells everybody our role at once, ahead of gossip.
   void tell_role();
-  // Says goodbye to everybody.
+  // Tells all other nodes that this node is leaving the cluster.
   void leave(std::function<void()> told);
 
   const std::string& name() const { return options_.name; }
   // Returns the peers sorted by name, including this node.
   std::vector<Peer> peers() const { return roles_.peers(); }
   NodeRole role() const { return roles_.own_role(); }
-  // The owners of keys now: all participants.
+  // Returns the current hash ring, which consists of all participants.
   std::shared_ptr<const Ring> ring() const;
 
   const Membership& membership() const { return membership_; }

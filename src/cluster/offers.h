@@ -45,7 +45,7 @@ struct Offers {
 
   // Returns the node of an older release that runs all singletons, or an empty text.
   std::string claimant(const Ring& ring) const;
-  // Tells whether `self`, which has the group, runs it.
+  // Tells whether the node `self`, which has the group of singletons, is the one that runs it.
   bool is_runner(const std::string& self, const SingletonGroup& group, const Ring& ring) const;
   // Returns null unless the node has announced its components.
   const ComponentOffers* components_of(const std::string& node) const;

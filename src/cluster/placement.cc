@@ -5,7 +5,7 @@
 namespace alloy::cluster {
 namespace {
 
-// Each node is the home of this many groups from its zone, and of as many from everywhere.
+// Each node is assigned this many target groups of its zone, and as many of the whole cluster.
 constexpr uint64_t groups_per_ring = 128;
 
 }  // namespace
@@ -42,8 +42,8 @@ void Placement::make_rings(const Placement* earlier) {
   }
 }
 
-// Pieces of nodes that are gone go to the nodes with the least load, the largest piece first. The
-// ring might give several large ones to the same node.
+// Work that was pinned to departed nodes goes to the least loaded nodes, the largest item first.
+// The hash ring might give several large items to the same node.
 void Placement::place_pins() {
   std::vector<std::pair<Load, uint64_t>> orphans;
   for (const auto& [id, pin] : plan_->pins) {

@@ -52,7 +52,7 @@ class Placement {
   std::shared_ptr<const Plan> plan_;
   std::vector<std::string> participants_;
   std::map<std::string, Zone, std::less<>> zones_;  // The zone "" has all nodes.
-  // The names belong to the plan.
+  // The node of each pinned key; `plan_` owns the names.
   std::unordered_map<uint64_t, const std::string*> pins_;
   double load_per_weight_ = 0;
 };

@@ -36,7 +36,7 @@ struct NodeProfile {
 struct Piece {
   uint64_t id = 0;  // The key of the target, or the id of the group.
   Load load = 0;
-  std::string zone = {};    // Empty if the piece has no zone, or its zone has no node.
+  std::string zone = {};    // Empty if there is no zone, or the zone has no node.
   std::string target = {};  // The name of the target; empty for a group.
 
   bool operator==(const Piece&) const = default;
@@ -92,9 +92,9 @@ struct Plan {
   std::string ring_node = {};
   std::string zone_label = {};
   std::map<std::string, Member, std::less<>> members = {};
-  std::map<uint64_t, Pin> pins = {};  // The key is the id of the piece.
+  std::map<uint64_t, Pin> pins = {};  // The key is the id of a piece of work.
 
-  // The rest is only shown to people.
+  // The following members are only for display.
   std::vector<LargeTarget> largest = {};
   std::vector<Move> moves = {};                      // The largest moves since the previous plan.
   std::array<Load, move_reasons.size()> moved = {};  // The total moved load, by reason.

@@ -24,7 +24,7 @@ void find_difference(const Map& before, const Map& after, Map& changed,
     if (!after.contains(key)) removed.push_back(key);
 }
 
-// Members, pins, pieces, large targets and moves are all written as this one kind of record.
+// The one wire record for all entries of a plan: members, pins, pieces, large targets and moves.
 struct PlanRecord {
   uint64_t id = 0;
   Load load = 0;

@@ -11,7 +11,7 @@ namespace alloy::cluster {
 // A plan as its difference from an earlier one, so that small changes make small messages.
 struct PlanUpdate {
   uint64_t base = 0;  // The id of the earlier plan.
-  Plan changes;       // Has only the members and pins that are new or different.
+  Plan changes;       // Only the new or changed members and pinned work items.
   std::vector<std::string> removed_members = {};
   std::vector<uint64_t> removed_pins = {};
   int64_t at_ms = 0;  // When the plan takes effect, as in an Announcement.

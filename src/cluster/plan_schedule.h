@@ -20,7 +20,7 @@ struct PlanSchedule {
   }
   // Puts the next plan into force if its moment has come.
   void advance(WallTime now);
-  // Takes a plan, or a new moment for the next one. Fails if the update builds on an unknown plan.
+  // Receives a plan, or a new start time for the next plan. Fails if its base plan is unknown.
   Result<> receive(const PlanUpdate& update, WallTime now);
 
   bool operator==(const PlanSchedule&) const = default;

@@ -38,7 +38,7 @@ struct Ring::Tokens {
 
   std::vector<std::string> names;
   std::vector<size_t> counts;             // The number of tokens, for each name.
-  mutable std::once_flag is_made;         // Guards everything below.
+  mutable std::once_flag is_made;         // The members below are built once, under this flag.
   mutable std::vector<uint64_t> tokens;   // The tokens are sorted.
   mutable std::vector<uint32_t> holders;  // Index into names, for each token.
   // The index of the first token for each value of the upper bits. Tokens are spread evenly, so a

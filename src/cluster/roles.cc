@@ -32,7 +32,7 @@ void Roles::repeat_own_role() const {
   if (const auto own = known_.find(name_); own != known_.end()) broadcast_(own->second, {});
 }
 
-// Returns whether the change was new. If so, it is stored and passed on.
+// Stores and gossips a node's role change if it is new, and returns whether it was.
 bool Roles::take(RoleChange change) {
   const bool about_self = change.node == name_;
   if (const auto old = known_.find(change.node); old != known_.end()) {

@@ -30,8 +30,8 @@ class Roles {
 
   Roles(std::string name, Address address, Broadcast broadcast, Changed changed);
 
-  // viewer -> participant -> terminating, nothing else.
-  // Error: invalid transition from A to B.
+  // Only allows viewer -> participant -> terminating. Any other change fails with "invalid
+  // transition from A to B".
   Result<> change_own_role(NodeRole to, std::function<void()> told);
 
   // Gossips this node's role again. A peer that took it for dead has forgotten the role, and would

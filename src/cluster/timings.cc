@@ -10,7 +10,7 @@ constexpr int retransmit_multiplier = 4;
 constexpr int suspicion_multiplier = 4;
 constexpr int suspicion_max_multiplier = 6;
 constexpr Duration push_pull_base = 30s;
-// Above this size exchanges become rarer.
+// In clusters with more nodes than this, full state exchanges become rarer.
 constexpr size_t push_pull_scale_threshold = 32;
 
 }  // namespace

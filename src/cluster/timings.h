@@ -8,7 +8,7 @@
 namespace alloy::cluster {
 
 inline constexpr Duration probe_interval = 5s;
-inline constexpr Duration probe_timeout = 2s;  // It applies to direct and relayed acks.
+inline constexpr Duration probe_timeout = 2s;  // Applies to direct and relayed pings.
 inline constexpr size_t indirect_checks = 3;
 inline constexpr Duration gossip_interval = 200ms;
 inline constexpr size_t gossip_nodes = 3;

@@ -92,7 +92,7 @@ class Component {
   // The debug information that the API shows. May be called from any thread.
   virtual std::optional<Described> debug_info() const { return std::nullopt; }
 
-  // For the runtime: what the API shows of arguments that were applied.
+  // For the runtime: returns the applied arguments in the form that the API shows.
   virtual std::shared_ptr<const void> shown(std::shared_ptr<const void> applied) const = 0;
   // For the runtime: passes a struct of the type that ComponentType::arguments describes.
   virtual Task<Result<>> apply(std::shared_ptr<const void> arguments) = 0;
@@ -207,9 +207,9 @@ struct ComponentType {
   Result<> (*check_start)(const void* arguments, Stability allowed) = nullptr;
 };
 
-// ComponentType::check_start for a function that update() calls too. It takes the arguments, and
-// the allowed stability level if it needs that. It must not depend on files, the environment, the
-// network or the exports of other components.
+// Adapts a validation function that update() calls too to ComponentType::check_start. It takes the
+// arguments, and optionally the allowed stability level. It must not depend on files, the
+// environment, the network or the exports of other components.
 template <class Arguments, auto rules>
 Result<> start_check(const void* object, Stability allowed) {
   const auto& arguments = *static_cast<const Arguments*>(object);

@@ -28,14 +28,14 @@ struct ComponentInfo {
   std::vector<std::string> references_to;
   std::vector<std::string> referenced_by;
   std::vector<std::string> data_flow_edges_to;
-  // Ids of the modules it contains.
+  // The ids of the modules that the component contains.
   std::vector<std::string> created_module_ids;
   // Tells whether this kind of component can show the data that passes through it.
   bool supports_live_debugging = false;
   Role role = Role::other;  // Only component listings fill this in.
 
-  // Only for a single component: JSON arrays of attributes and blocks, as schema/json.h writes
-  // them.
+  // JSON arrays of attributes and blocks (see schema/json.h), which are only filled in when a
+  // single component is requested.
   LazyJson arguments = "[]";
   LazyJson exports = "[]";
   LazyJson debug_info = "[]";

@@ -25,13 +25,13 @@ class DryRun {
   static bool includes(const Options& component) {
     return component.services.find<DryRun>() != nullptr;
   }
-  // Refuses the reload for a failure that update() doesn't return, because Grafana Alloy doesn't.
-  // It does nothing for a component that is no copy.
+  // Refuses the reload for a failure that update(), like Grafana Alloy, doesn't return as an error.
+  // It does nothing unless the component is a dry-run copy.
   static void note_failure(const Options& component, Error why);
   // Fails if the running component has this folder, but can't make new ones in it.
   static Result<> check_folder_of_original(const Options& component, std::string_view name);
 
-  // A queue names its readers, so that a plan can tell what becomes of the present backlogs.
+  // Records a queue's reader keys, so that a plan can tell what becomes of the current backlogs.
   void note_readers(const std::vector<std::string>& keys);
 
   // These two functions return what has been noted since their last call.

@@ -30,7 +30,7 @@ class FileSnapshot {
   std::optional<Files> replaced_files(const std::string& path) const;
   // Must be called before a path is read in another way than by read().
   void include(const std::string& path) const;
-  // Moves on to the present generations, except for one in which the configuration has changed.
+  // Updates the snapshot to each mount's current version, unless the configuration changed in it.
   void catch_up(const std::string& config_path) const;
 
  private:

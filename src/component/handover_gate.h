@@ -18,9 +18,9 @@ class HandoverGate {
   using Pass = std::shared_ptr<const void>;
   using Closure = std::shared_ptr<const void>;
 
-  // Returns null while the gate is closed. A queue keeps the pass until it has noted the outcome.
+  // Returns null while the gate is closed. A queue holds the result until its handover is recorded.
   Pass enter() const;
-  // While this is true, a queue stores what it is handed without waiting for its backend.
+  // While the gate is closed, a queue stores incoming data without waiting for its backend.
   bool is_closed() const;
   // Waits up to 2 s for the handovers that are under way. The gate is closed while a result lives.
   Task<Closure> close();
@@ -31,7 +31,7 @@ class HandoverGate {
   mutable Mutex mutex_;
   Pass pass_ GUARDED_BY(mutex_) = std::make_shared<char>();
   std::weak_ptr<const void> closure_ GUARDED_BY(mutex_);
-  // Each closing of the gate begins a new pass, so a stuck handover delays only one closing.
+  // Each closing of the gate issues a new permit, so a stuck handover delays only one closing.
   std::weak_ptr<const void> former_pass_ GUARDED_BY(mutex_);
   SteadyTime waits_until_ GUARDED_BY(mutex_);
 };

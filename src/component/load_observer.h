@@ -8,7 +8,7 @@
 
 namespace alloy {
 
-// From any thread. Loads of modules may overlap.
+// Is told about configuration loads, from any thread. Loads of modules may overlap.
 class LoadObserver {
  public:
   virtual ~LoadObserver() = default;

@@ -34,7 +34,7 @@ class LogReaders {
     Passing& operator=(const Passing&) = delete;
 
    private:
-    LogReaders* const readers_;  // Null if a component runs without a program.
+    LogReaders* const readers_;  // Null if there is no LogReaders service.
   };
 
   // While the result lives, announce_load() calls `listener`, which must not call back. It returns

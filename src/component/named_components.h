@@ -7,7 +7,7 @@
 namespace alloy {
 
 namespace named {
-inline constexpr std::string_view module_fetcher = "remote.http";  // It implements import.http.
+inline constexpr std::string_view module_fetcher = "remote.http";  // import.http is built on it.
 // The advice on cost has rules for these components.
 inline constexpr std::string_view aggregator = "prometheus.aggregate";
 inline constexpr std::string_view sample_writer = "prometheus.remote_write";

@@ -27,8 +27,8 @@ std::shared_ptr<const Exports> take_prepared_exports(ComponentHost& host) {
   return std::static_pointer_cast<const Exports>(std::exchange(prepared->exports_of_copy, nullptr));
 }
 
-// A copy calls this if the commit needs more than its exports, such as a login. The component then
-// gets this object from take_prepared_exports().
+// A trial copy of a component calls this to leave more than its exports, such as a login, for the
+// real update. The component gets the object from take_prepared_exports().
 inline void leave_for_commit(ComponentHost& host, std::shared_ptr<const void> result) {
   if (auto* const prepared = dynamic_cast<PreparedHost*>(&host))
     prepared->exports_of_copy = std::move(result);

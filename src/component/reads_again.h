@@ -17,7 +17,7 @@ class ReadsAgain {
   // The component keeps `hold` until it has exported the result of a read that began after this
   // call, or has found that it needs none. It reads only from `files` until a call passes null.
   virtual void read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) = 0;
-  // Returns mount_of() for its file.
+  // Returns the mount that contains the component's file; see mount_of().
   virtual std::string mount() const = 0;
 };
 

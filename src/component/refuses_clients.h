@@ -1,5 +1,5 @@
-// The runtime closes a server whose new guard can't be applied. A component that others send to
-// has to stay, so it keeps its own clients out instead.
+// The runtime closes a server whose new access control can't be applied. A component that others
+// send to has to keep running, so it refuses its own clients instead.
 #pragma once
 
 #include <memory>
@@ -16,15 +16,15 @@ class RefusesClients {
 };
 
 // A component that checks credentials for other components' servers. All its arguments count as
-// guards, so credentials stop working even if the update that replaces or removes them fails.
+// authentication settings, so old credentials stop working even if the update fails.
 class Authenticator : public RefusesClients {
  public:
   // Tells whether the arguments are valid, but leave a server nothing that it could accept.
   virtual bool has_only_empty_credentials() const { return false; }
 };
 
-// All handlers that the component has ever exported share its present credentials, because a server
-// whose block fails keeps a former handler. They are null while everybody is refused.
+// All handlers that the component ever exported share its current credentials, since a server whose
+// reload fails keeps its old handler. The credentials are null while all clients are refused.
 template <class Credentials>
 class AuthenticatorOf : public Authenticator {
  public:

@@ -24,7 +24,8 @@ bool takes_telemetry(const ComponentType& type);
 
 // Tells whether the component has an argument with the mark listens().
 bool listens(const ComponentType& type);
-// Tells whether this argument of the component has that mark, or this block contains one that has.
+// Tells whether the named argument is marked listens(), or is a block that contains such an
+// argument.
 bool is_listening_argument(const ComponentType& type, std::string_view name);
 
 }  // namespace alloy

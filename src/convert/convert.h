@@ -25,13 +25,13 @@ struct Input {
   std::vector<std::string> extra_arguments;  // The other program's command line.
   Catalogue catalogue;  // The components and blocks that the result may contain.
   Purpose purpose = Purpose::text;
-  // The guards of the last load, set if the result is to run. A server is then disabled if the text
-  // may be truncated before its guard, or if the environment lacks its credential.
+  // The access settings of the last load, set if the result is to run. A server is then disabled if
+  // the text may be truncated before such a setting, or if the environment lacks its credential.
   std::optional<KnownGuards> former_guards = {};
 };
 
 struct Conversion {
-  std::string text;  // Empty if there is nothing to write.
+  std::string text;  // The converted configuration; empty if there is nothing to write.
   Diagnostics diagnostics;
   KnownGuards guards = {};  // Pass these as `former_guards` to the next load.
 };

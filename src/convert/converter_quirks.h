@@ -12,7 +12,7 @@ enum class Quirk : unsigned char {
   usual,  // Writes values that differ from their default.
   // Writes explicit values except zero, because Grafana Alloy has no defaults for this block.
   given_values,
-  all_values,    // Also writes untouched defaults.
+  all_values,    // Also writes values that equal their default.
   all_but_zero,  // Like all_values, but omits zeros even where our default isn't zero.
 };
 

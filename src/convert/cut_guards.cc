@@ -18,7 +18,7 @@ constexpr std::string_view listeners[] = {"server",       "syslog", "loki_push_a
                                           "heroku_drain", "gcplog", "receivers"};
 constexpr size_t depth_max = 8;
 
-// Returns a guard's name, or "" for other settings. An inline CA and a CA file are the same guard.
+// Returns the name of a security setting, or "" for others. An inline CA and a CA file share one.
 std::string_view guard_name_of(const YamlMember& member) {
   if (member.value.text.empty() || member.value.text == "NoClientCert") return "";
   if (member.key == "ca" || member.key == "ca_file") return "ca_file";
@@ -27,7 +27,7 @@ std::string_view guard_name_of(const YamlMember& member) {
 }
 
 struct Place {
-  bool is_last = false;  // The text ends within this place.
+  bool is_last = false;  // The configuration text ends within this YAML node.
   bool is_in_listener = false;
   size_t job_line = 0;  // The first line of the enclosing list item.
   size_t depth = 0;
@@ -38,7 +38,7 @@ struct Place {
 struct GuardedPlaces {
   std::map<std::string, Place, std::less<>> places;
   KnownGuards guards;
-  // A last job without a name may be any job, since sorted keys put the listener before the name.
+  // A nameless last job may be any job cut short, as sorted keys put the listener before the name.
   size_t nameless_last_job_line = 0;
 
   void add(const YamlNode& node, const std::string& path, Place place) {
@@ -67,7 +67,7 @@ struct GuardedPlaces {
     }
   }
 
-  // Returns the deepest existing place along the path.
+  // Returns the deepest YAML node along the path that exists.
   const Place& nearest_to(std::string_view path) const {
     while (!places.contains(path))
       path = path.substr(0, path.contains(separator) ? path.rfind(separator) : 0);
@@ -98,7 +98,8 @@ Conversion convert_without_cut_listener(Input input, Converter convert) {
   for (const auto& [guard, digests] : *input.former_guards) {
     const Place& place = written.nearest_to(guard);
     if (written.guards.contains(guard) || !place.is_last) continue;
-    // The guard stays on record without its listener, as the next text may end inside the listener.
+    // The access setting is remembered without its listener, as the next file may be cut off within
+    // that.
     written.guards.emplace(guard, "");
     if (!place.is_in_listener && written.nameless_last_job_line == 0) continue;
     job_line = place.is_in_listener ? place.job_line : written.nameless_last_job_line;

@@ -8,7 +8,8 @@ namespace alloy::convert {
 
 using Converter = Conversion (*)(const Input& input);
 
-// Omits the last job if truncation may have removed one of its `former_guards`, which must be set.
+// Converts the input, but omits the last job if a truncated file may have lost its client
+// authentication. `former_guards` must be set.
 Conversion convert_without_cut_listener(Input input, Converter convert);
 
 }  // namespace alloy::convert

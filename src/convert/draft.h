@@ -65,7 +65,7 @@ struct Draft::Entry {
 // A component, or a block of the configuration such as `logging`.
 struct Component {
   std::string name;  // The type, such as "prometheus.scrape".
-  Draft arguments;   // Also holds the component's label.
+  Draft arguments;   // The arguments, and the component's label.
 
   std::string id() const;  // Returns name and label, such as "prometheus.scrape.default".
 };

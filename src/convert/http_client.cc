@@ -11,7 +11,7 @@ void convert_headers(const YamlNode& headers, SourceReader& reader, Draft& into)
   for (const YamlMember& header : headers.members) {
     std::vector<Value> values;
     for (const YamlMember& kind : header.value.members) {
-      // Files have no counterpart: see check_http_client().
+      // Headers from `files` have no counterpart here; check_http_client() reports them.
       if (kind.key == "files") continue;
       if (kind.key != "values" && kind.key != "secrets") {
         reader.unknown_field(kind, "config.Header");

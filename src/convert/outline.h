@@ -10,16 +10,16 @@
 
 namespace alloy::convert {
 
-// Describes the maps at one place. The lists of keys have blanks between them.
+// Describes the YAML maps at one path. Each list of keys is separated by spaces.
 struct Outline {
-  std::string_view path;           // "metrics/configs/*": keys, and a star for each item of a list.
+  std::string_view path;           // Keys, and "*" for list items: "metrics/configs/*".
   std::string_view type;           // The type's name in the other program's errors.
   std::string_view keys;           // Keys that are converted or reported elsewhere; "*" allows all.
-  std::string_view left_out = {};  // Valid keys that only get a warning.
+  std::string_view left_out = {};  // Valid keys that aren't converted, with a warning.
 };
 
-// An unknown key is an error for the reader. In a configuration that is to run it is a warning,
-// because such a configuration may be in service.
+// An unknown key is an error, but only a warning if the configuration is converted in order to run,
+// because it may already be in production.
 void check_outlines(const YamlNode& root, std::span<const Outline> outlines, Purpose purpose,
                     SourceReader& reader, Diagnostics& diagnostics);
 

@@ -15,7 +15,7 @@ YamlNode text_node(std::string text);
 
 // The line numbers of the values that a conversion has used.
 using UsedLines = std::set<size_t>;
-// Adds the value and everything within it. `used` may be null.
+// Records the line numbers of the value and everything within it. `used` may be null.
 void note_use(const YamlNode& value, UsedLines* used);
 
 // Edits the members of a YAML map; null counts as an empty map. The object is valid until the

@@ -123,7 +123,7 @@ void SourceReader::wrong_type(const YamlNode& node, std::string_view type) {
 
 std::span<const YamlNode> SourceReader::items(const YamlNode* node, std::string_view type) {
   if (node == nullptr || node->is_null()) return {};
-  // Once the budget is spent, its owner refuses the result anyway.
+  // Once the evaluation budget is spent, the caller discards the result anyway.
   if (ThreadBudget::current() != nullptr && ThreadBudget::current()->is_spent()) return {};
   if (!node->is_list()) {
     wrong_type(*node, fmt::format("[]{}", type));

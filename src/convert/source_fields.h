@@ -16,7 +16,7 @@ namespace alloy::convert {
 // A field of the source that has another name here, or that is handled elsewhere.
 struct Rename {
   std::string_view source;
-  std::string_view ours;  // Empty if the field is known, but not converted here.
+  std::string_view ours;  // Our name; empty if the field is known, but not converted here.
 };
 
 // Describes how to convert a map in the source.
@@ -44,7 +44,7 @@ class SourceReader {
   // Records an error such as "line 7: field x not found in type config.plain".
   void mistake(size_t line, std::string what);
   void unknown_field(const YamlMember& member, std::string_view type);
-  // Records an error that result() returns on its own, unless mistake() has recorded any.
+  // Records an error that result() returns alone, but only if mistake() was never called.
   void refuse(std::string what, size_t line = 0);
 
   // Returns success, or one error that lists all mistakes, or else the error of refuse().

@@ -94,7 +94,7 @@ void Diagnosis::judge(const Configuration& configuration, std::set<std::string>&
       });
   std::map<std::string, List, std::less<>> found;
   for (syntax::Diagnostic diagnostic : diagnostics) {
-    // A load may take far more than this check, so the configuration needn't be wrong.
+    // A real load has a far larger budget than this check, so the configuration may still be valid.
     if (budget.is_spent() && diagnostic.message.contains(budget.refusal())) {
       diagnostic.severity = syntax::Severity::warning;
       diagnostic.notes.emplace_back("The editor's check ends here; `alloy validate` goes further.");
@@ -131,7 +131,7 @@ Diagnosis::List Diagnosis::remembered(const OpenText& text) const {
          before[before.size() - 1 - same_end] == now[now.size() - 1 - same_end]) {
     ++same_end;
   }
-  // Wraps if the text shrank.
+  // The unsigned difference wraps around if the text shrank, which gives the right sum.
   const auto shift = static_cast<uint32_t>(now.size() - before.size());
   List kept;
   for (syntax::Diagnostic diagnostic : last->second.found) {

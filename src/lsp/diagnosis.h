@@ -41,7 +41,7 @@ class Diagnosis {
 
   Session& session_;
   Publish publish_;
-  std::set<std::string> expired_;  // Folders, or URIs of texts that aren't files.
+  std::set<std::string> expired_;  // Folders, or URIs of non-file texts, that need a new check.
   // The key is the folder; the value contains the texts with diagnostics.
   std::map<std::string, std::set<std::string>> published_;
   std::map<std::string, Judgement, std::less<>> judgements_;  // The key is the URI.

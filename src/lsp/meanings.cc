@@ -116,14 +116,14 @@ BlockMeaning meaning_in_schema(const Schema& schema, std::string_view name) {
 }
 
 BlockMeaning Meanings::meaning_of(const StatementPlace& block) const {
-  // Walks outwards to the block that is directly in a module, and then back inwards.
+  // Walks outwards to the enclosing top-level block of the module, and then back inwards.
   std::vector<StatementPlace> way = {block};
   const auto is_in_module = [&](const StatementPlace& place) {
     const size_t parent = place.statement().parent;
     return parent == no_statement || names_->module_inside({place.text, parent}) != no_module;
   };
   while (!is_in_module(way.back())) {
-    // A foreach template.
+    // The block is the template of a foreach, whose body is a module.
     if (names_->module_inside(way.back()) != no_module) return {.is_module = true};
     if (way.size() > nesting_max) return {};
     way.push_back({block.text, way.back().statement().parent});

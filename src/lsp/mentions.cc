@@ -52,7 +52,7 @@ void MentionFinder::add_custom_block(const StatementPlace& block) {
   const auto first = names_.find_custom(names_.module_around(block), statement.name.substr(0, dot));
   if (!first) return;
   const uint32_t begin = statement.name_extent.begin;
-  // Blanks within the name would move its parts; nobody writes them.
+  // A block name with blanks around its dots is skipped, since its parts' offsets would be wrong.
   if (statement.name_extent.size() != statement.name.size()) return;
   add({begin, begin + dot}, *first);
   const auto custom = meanings_.meaning_of(block).custom;

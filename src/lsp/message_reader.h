@@ -34,7 +34,7 @@ class MessageReader {
   size_t at_ = 0;                 // The end of the part that has been read.
   std::optional<size_t> wanted_;  // The length of the body, once its head has been read.
   size_t searched_ = 0;           // The part of an incomplete body that contains no other header.
-  bool is_skipping_ = false;      // Set after an error has been reported.
+  bool is_skipping_ = false;      // Skipping bad input that was already reported.
 };
 
 }  // namespace alloy::lsp

@@ -81,7 +81,7 @@ void Names::add(const TextPointer& text) {
     if (is_local_value(place))
       modules_[modules[i].around].blocks.emplace("locals." + statement.name, place);
     if (!statement.is_block()) continue;
-    // A template is no direct part of a module, but its foreach is.
+    // A `template` block counts as a module, although it is nested in a foreach.
     const bool is_template = statement.name == "template" && !is_outermost &&
                              statements[statement.parent].name == "foreach";
     if (is_direct || is_template) {

@@ -88,7 +88,7 @@ class Names {
 
   Configuration configuration_;
   std::vector<Module> modules_;
-  // The key is the URI; the index is the statement.
+  // Keyed by the text's URI, and then indexed by statement.
   std::map<std::string, std::vector<Modules>, std::less<>> by_text_;
 };
 

@@ -10,7 +10,7 @@
 namespace alloy::lsp {
 namespace {
 
-// One mention in one text.
+// One occurrence of a name in a document.
 struct Occurrence {
   TextPointer text;
   Extent extent;

@@ -16,7 +16,7 @@ struct OpenText {
   std::string uri;
   std::string path;                // Empty if the text isn't a file.
   std::optional<int64_t> version;  // The version in the editor; nothing for a file on disk.
-  syntax::SourcePointer source;    // Its name is the path, or else the URI.
+  syntax::SourcePointer source;    // Named by the path, or else by the URI.
   TextPlaces places;
   Outline outline;
 

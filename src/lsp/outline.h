@@ -25,7 +25,7 @@ struct OutlineStatement {
 
   Kind kind = Kind::word;
   std::string name;    // The name's parts, joined by dots.
-  Extent name_extent;  // The position of all parts of the name.
+  Extent name_extent;  // The range of the whole dotted name.
   std::string label;
   Extent label_extent;  // The label without its quotes.
   bool has_label = false;
@@ -55,7 +55,7 @@ struct OutlineToken {
 
 struct Outline {
   std::vector<OutlineStatement> statements;  // Statements are in source order.
-  std::vector<NameUse> uses;                 // Uses are in source order too.
+  std::vector<NameUse> uses;                 // The uses of names, in source order.
   std::vector<OutlineToken> tokens;          // All tokens except comments.
   std::vector<Extent> comments;
 

@@ -12,7 +12,7 @@ struct ProgramBlock {
 
   std::string_view name;
   Where where = Where::module;
-  std::string_view label;  // The proposed label; empty if it has none.
+  std::string_view label;  // The block label to suggest; empty if it takes none.
   std::string_view doc;
 };
 

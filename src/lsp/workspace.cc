@@ -31,7 +31,7 @@ std::set<std::string, std::less<>> offered_names(const OpenText& text) {
 std::set<std::string, std::less<>> wanted_names(const OpenText& text) {
   std::set<std::string, std::less<>> names;
   const auto& statements = text.outline.statements;
-  // No id has more parts, and all beginnings of a long chain would take quadratic memory.
+  // No id has more parts. Without a limit, all prefixes of a long name would take quadratic memory.
   constexpr size_t id_parts_max = 16;
   std::vector<bool> is_in_declare;
   is_in_declare.reserve(statements.size());

@@ -19,7 +19,7 @@ enum class ConfigurationRule : unsigned char {
   folder,
 };
 
-// Texts that are run together.
+// The files that are loaded together as one configuration.
 struct Configuration {
   std::vector<TextPointer> texts;  // The texts are sorted by path.
   std::string module_path;

@@ -13,13 +13,13 @@ namespace alloy::net {
 class Pieces {
  public:
   Pieces() = default;
-  // A text in one place.
+  // Wraps a contiguous text as a single piece.
   template <std::convertible_to<std::string_view> Text>
   Pieces(const Text& whole) {
     add(whole);
   }
 
-  // Adds what comes next.
+  // Appends a piece.
   void add(std::string_view piece) {
     if (piece.empty()) return;
     bytes_ += piece.size();

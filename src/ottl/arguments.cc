@@ -15,7 +15,7 @@ class AppliedArgument final : public Expression {
   Result<Value> evaluate(Context& context) const override { return context.argument; }
 };
 
-// A function that is passed by its name and doesn't take exactly one argument: it fails each time.
+// Stands in for a function passed by name that doesn't take one argument. It always fails.
 class UnfitFunction final : public Expression {
  public:
   explicit UnfitFunction(size_t parameters) : parameters_(parameters) {}

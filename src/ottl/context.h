@@ -85,7 +85,7 @@ struct Context {
   Value argument;
   // Only set while a group of many statements runs.
   KeyIndex* keys = nullptr;
-  uint64_t statements = 0;  // See WalkTime::check().
+  uint64_t statements = 0;  // Counts executed statements, for WalkTime::check().
 
   const otlp::Lazy<otlp::Metric>& metric() const {
     return scope_metrics->read().items[metric_index];

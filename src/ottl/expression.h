@@ -43,9 +43,9 @@ class Path final : public Expression {
   // Tells whether reading the field returns exactly what was written to it.
   bool is_plain() const { return !keys_.empty() && !field_.get_key && !field_.set_key; }
   size_t keys_count() const { return keys_.size(); }
-  // Makes maps and lists on the way to the last key. Copies the value.
+  // Stores a copy of the value at the path, and creates any missing maps and lists.
   Result<> set(Context& context, const Value& value) const;
-  // The same value as evaluate(), to be changed in place: what is around it counts as changed.
+  // Like evaluate(), but for changing the value in place: its parents are marked as changed.
   Result<Value> edit(Context& context) const;
 
  private:

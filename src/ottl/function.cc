@@ -68,7 +68,7 @@ Result<Value> Call::evaluate(Context& context) const {
 }
 
 Result<std::string_view> Call::text(size_t index, Context& context) const {
-  // Most texts are written out, and need no evaluation.
+  // Most string arguments are literals, which need no evaluation.
   const Value* known = arguments_[index].expression->constant();
   if (known != nullptr && known->is(AnyKind::text)) return known->any().as_text();
   TRY(const Value found, value(index, context));

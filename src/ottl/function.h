@@ -29,9 +29,9 @@ namespace alloy::ottl {
 
 class Call;
 
-// The places where a function can be used, in addition to its levels.
+// The kinds of expressions in which a function is allowed, besides its context levels.
 enum class Dialect : uint8_t {
-  statements,  // Statements of the processor "transform".
+  statements,  // Statements of otelcol.processor.transform.
   conditions,  // Conditions of filters and samplers; only converters are allowed.
   values,      // Expressions of otelcol.connector.signaltometrics.
 };
@@ -124,10 +124,10 @@ class Call final : public Expression {
   const std::vector<ExpressionPointer>* elements_of(size_t index) const {
     return arguments_[index].expression->elements();
   }
-  // The function that is given by its name, applied to a value.
+  // Calls the function that argument `index` names, with `argument` as its input.
   Result<Value> apply(size_t index, const Value& argument, Context& context) const;
 
-  // Returns the literal in the statement.
+  // Returns the value of the literal argument at `index`, or `otherwise` if there is none.
   std::string_view literal_text(size_t index, std::string_view otherwise = {}) const;
   int64_t literal_integer(size_t index, int64_t otherwise = 0) const;
   double literal_real(size_t index, double otherwise = 0) const;

@@ -22,7 +22,7 @@ class KeyIndex {
   }
 
  private:
-  // A table costs about this many linear searches.
+  // Building a hash table costs about as much as this many linear searches.
   static constexpr size_t plain_searches_max = 32;
 
   std::map<const otlp::Attributes*, otlp::AttributesFiller> tables_;

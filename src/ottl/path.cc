@@ -187,7 +187,8 @@ Result<> Path::set(Context& context, const Value& value) const {
     return field_.set_key(context, name, value);
   }
   if (!value.is(ValueKind::any)) {
-    // As in Grafana Alloy, a time or an id sets a new key to empty, and fails for an existing one.
+    // As in Grafana Alloy, assigning a time or an id makes a new key empty, and fails for an
+    // existing key.
     if (const auto present = evaluate(context); present && present->is_nil())
       return set_keyed(context, AnyValue());
     return fail(fmt::format("a {} is no value of telemetry", type_name(value)));

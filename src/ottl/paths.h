@@ -14,8 +14,8 @@ struct Field {
   Value (*get)(Context& context) = nullptr;
   // Null: read only.
   Result<> (*set)(Context& context, const Value& value) = nullptr;
-  // Returns the map that keys after the path lead into, or a value that may become one. The message
-  // around it then counts as changed. If both are null, the path accepts no keys.
+  // These return the map that keys after the path index, or a value that may become a map. The
+  // enclosing message then counts as changed. If both are null, the path accepts no keys.
   Attributes* (*edit_map)(Context& context) = nullptr;
   AnyValue* (*edit_value)(Context& context) = nullptr;
   // These are set for the few paths that look up a string key in their own way.
@@ -27,7 +27,7 @@ std::span<const Field> fields_of(Level level);
 // The fields of the otelcol context, which are available everywhere.
 std::span<const Field> collector_fields();
 
-// The number of an enumerator that the level knows.
+// Returns the value of an OTTL enum symbol, if the context `level` has it.
 std::optional<int64_t> enumerator(Level level, std::string_view name);
 
 // These return the fields of one context each, for fields_of().
@@ -40,7 +40,7 @@ std::span<const Field> metric_fields();
 std::span<const Field> point_fields();
 std::span<const Field> exemplar_fields();
 
-// Returns the value for a path, or an error if the path can't be set to it.
+// These convert a value that is assigned to a path, and fail if it has the wrong type.
 Result<std::string_view> expect_text(const Value& value);
 Result<int64_t> expect_integer(const Value& value);
 Result<double> expect_real(const Value& value);

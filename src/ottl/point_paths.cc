@@ -209,7 +209,7 @@ constexpr Field numbers_field(std::string_view name) {
           }};
 }
 
-// A number of an exponential histogram.
+// Defines the path for a numeric field of an exponential histogram.
 template <auto member>
 constexpr Field exponential_field(std::string_view name) {
   return {.name = name,

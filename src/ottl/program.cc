@@ -13,7 +13,7 @@
 namespace alloy::ottl {
 namespace {
 
-// Fewer statements can't look up enough keys to pay for an index.
+// With fewer statements, an index of the keys costs more than its lookups save.
 constexpr size_t indexed_statements_min = 32;
 
 Result<bool> is_true(const Expression& condition, Context& context) {

@@ -73,8 +73,8 @@ class Tally {
   std::vector<Counts> counts_;
 };
 
-// Texts as they are configured. Without a context it is inferred from the paths, each of which
-// then has to begin with its context.
+// Holds the configured statements and conditions. A missing context is inferred from the paths,
+// each of which must then begin with its context.
 struct Source {
   otlp::Signal signal = otlp::Signal::logs;
   std::optional<Level> context;
@@ -87,7 +87,7 @@ struct Source {
 struct StatementError {
   enum class In : uint8_t { statements, conditions };
   In in = In::statements;
-  size_t index = 0;     // The index of the text.
+  size_t index = 0;     // The index of the statement or condition.
   uint32_t offset = 0;  // The position in the text.
   std::string message;
 };
@@ -111,7 +111,7 @@ class Group {
 
   // A condition or statement and how often it applied and failed since it was compiled.
   struct Total {
-    std::string_view text;  // Points into the group.
+    std::string_view text;  // Owned by the group of statements.
     uint64_t applied = 0;
     std::optional<uint64_t> changed;  // How often a statement changed something.
     uint64_t failed = 0;
@@ -144,7 +144,7 @@ class Group {
   std::optional<otlp::UsedFields> used_fields_;
   std::vector<Compiled> statements_;
   std::vector<Compiled> conditions_;
-  mutable std::vector<AtomicCount> totals_;  // One for each condition, then for each statement.
+  mutable std::vector<AtomicCount> totals_;  // A count per condition, then per statement.
   std::vector<StatementError> warnings_;
   std::unique_ptr<std::atomic<bool>> has_warned_ = std::make_unique<std::atomic<bool>>(false);
 };

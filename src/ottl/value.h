@@ -74,8 +74,8 @@ class Value {
   }
   // `kind` is trace_id, span_id or profile_id. Empty `bytes` give an id of all zeros.
   static Value id(ValueKind kind, std::string_view bytes);
-  // `object` is what the kind says: a Messages<SpanEvent>, a Lazy<Status> and so on; `size` is what
-  // Len() says of it, -1 if it has none.
+  // `object` has the type that `kind` names, such as Messages<SpanEvent> or Lazy<Status>. `size` is
+  // the result of Len(), or -1 if it has no length.
   static Value part(PartKind kind, const void* object, int64_t size = -1) {
     Value made(ValueKind::part);
     made.part_ = kind;

@@ -39,7 +39,7 @@ class Walk {
   // meanwhile.
   template <class Parent, class T, class Judge>
   Result<> sift(const Lazy<Parent>& parent, Messages<T> Parent::* member, const Judge& judge) {
-    std::vector<bool> removed;  // Only reaches to the last removed element, so it is mostly empty.
+    std::vector<bool> removed;  // Ends at the last removed element, so it is usually empty.
     // A statement that copies each metric also copies the copies.
     const size_t size_max = size_t{(parent.read().*member).size()} * 20 + 10'000;
     for (uint32_t i = 0; i < (parent.read().*member).size(); ++i) {
@@ -110,7 +110,7 @@ class Walk {
   Result<Verdict> in_item_if_due(const Lazy<Item>& item, uint32_t index) {
     if (progress_ == nullptr) return in_item(item, index);
     if (items_seen_++ < progress_->items_done) {
-      time_ = {};  // The time for this item was spent in an earlier walk.
+      time_ = {};  // This item was timed in an earlier traversal.
       return Verdict::keep;
     }
     progress_->has_more = progress_->scratch_bytes > progress_->scratch_bytes_max;

@@ -18,7 +18,7 @@ class WalkTime {
   void add_finished(size_t bytes) { bytes_ += bytes; }
   // Notes the next item, and tells whether it is time for a check().
   bool add_item() { return ++items_ % items_between_checks == 0; }
-  // Fails with an error that is_too_large(). The context is that of the next item.
+  // Fails with an is_too_large() error if the walk takes too long. `context` is the next item's.
   Result<> check(Level level, const Context& context);
 
  private:

@@ -104,7 +104,7 @@ std::string withheld_file_name(std::string_view key) {
   return fmt::format("{:016x}.withheld", checksum(key));
 }
 
-// Losing this list is not harmless, so the old file stays until the new one is complete.
+// Losing this list would do harm, so the old file stays until the new one is complete.
 Result<> store_withheld(FileSystem& files, const std::string& path, std::span<const Withheld> all) {
   const std::string next = path.substr(0, path.rfind('/')) + "/next.withheld";
   TRY(const auto file, store_list(files, next, all));

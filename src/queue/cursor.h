@@ -16,7 +16,7 @@ namespace alloy::queue {
 
 struct Cursor {
   uint64_t sequence = 0;  // The next record to deliver; everything before it is done with.
-  Counts counted = {};    // Items in the log before that record.
+  Counts counted = {};    // The number of items in the log before `sequence`.
 
   bool operator==(const Cursor&) const = default;
 };
@@ -42,7 +42,7 @@ struct Withheld {
 };
 std::string withheld_file_name(std::string_view key);
 Result<> store_withheld(FileSystem& files, const std::string& path, std::span<const Withheld> all);
-// A missing file withholds nothing. A damaged one is an error.
+// Loads which records are withheld from a reader. A missing file means none; a damaged one fails.
 Result<std::vector<Withheld>> load_withheld(FileSystem& files, const std::string& path);
 
 class CursorFile {

@@ -11,8 +11,8 @@
 namespace alloy::queue {
 namespace {
 
-// All owners keep their main items in the first count. A record with only others, such as
-// histograms, still waits, so it counts as one.
+// The first count has a record's main items, such as samples. A record with only other items, such
+// as histograms, counts as one, since it still waits to be sent.
 uint64_t main_items(const Counts& counts) { return std::max<uint64_t>(counts[0], 1); }
 
 // A reader whose cursor is damaged gets everything again, and so does a queue without readers.

@@ -82,7 +82,7 @@ void Log::lose(const Counts& counts) {
   if (counts == Counts{}) return;
   const MutexLock lock(mutex_);
   ++stats_.damages;
-  // The records in memory have no holes, so a loss behind them is counted at once.
+  // Records in memory must be numbered without gaps, so a loss after them is counted at once.
   if (!memory_.empty()) {
     for (const auto& [key, reader] : readers_) {
       Counts& dropped = reader->dropped[static_cast<size_t>(DropReason::damaged)];
@@ -109,7 +109,7 @@ void Log::store_end() {
   auto file = CursorFile::create(*options_.files, path_of(end_file_name), {}, end);
   if (!file) (void)options_.files->remove(path_of(end_file_name));
   end_file_ = file ? *std::move(file) : nullptr;
-  // An end that is out of date does no harm, but an empty file would look damaged.
+  // An outdated end position does no harm, but an empty file would look damaged.
   if (end_file_ && is_synced_) (void)end_file_->sync();
 }
 
@@ -135,7 +135,7 @@ void Log::keep_in_memory(const RecordHeader& header, std::span<const std::string
     const Boundary behind{dropped.sequence + 1, dropped.counted_after()};
     disk_hole_end_ = behind.sequence;
     for (const auto& [key, reader] : readers_) {
-      // Readers that still read from disk find the hole there themselves.
+      // Readers that are still at earlier records on disk will notice the gap themselves.
       if (reader->progress.next().sequence >= before.sequence)
         skip_to(*reader, behind, DropReason::disk);
     }
@@ -286,7 +286,7 @@ void Log::store_cursor(ReaderState& reader) {
 std::shared_ptr<Log::ReaderState> Log::find_or_add(const std::string& key,
                                                    const std::string& like) {
   if (const auto found = readers_.find(key); found != readers_.end()) return found->second;
-  flush_memory();  // Records are only borrowed for a single reader.
+  flush_memory();  // Borrowing a record's memory only works with a single reader.
   just_written_.reset();
   auto state = std::make_shared<ReaderState>();
   state->key = key;
@@ -366,7 +366,7 @@ void Log::remove_reader(const std::string& key) {
   if (found == readers_.end()) return;
   found->second->removed = true;
   readers_.erase(found);
-  // After a crash, segments without a cursor are given to any reader, which may be another tenant.
+  // Delete the segments with the last reader, or after a crash another tenant might get them.
   if (readers_.empty() && lost_cursors_.empty()) {
     stop_segment();
     for (const Segment& segment : std::exchange(segments_, {})) {

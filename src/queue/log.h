@@ -46,7 +46,7 @@ std::string_view name_of(DropReason reason);
 struct ReaderStats {
   Counts pending = {};  // The items that are appended but not yet acknowledged.
   uint64_t records_pending = 0;
-  uint64_t position = 0;  // The sequence of the oldest record that it hasn't finished.
+  uint64_t position = 0;  // The sequence number of the reader's oldest unfinished record.
   std::array<Counts, drop_reasons> dropped = {};
 };
 
@@ -88,8 +88,8 @@ class Log : public std::enable_shared_from_this<Log> {
     Logger logger;
   };
 
-  // Creates the folder or recovers the log in it. Fails if the folder cannot be used at all, but
-  // not because of damaged files, except one that says who must not get the records.
+  // Creates the folder or recovers the log in it. Fails if the folder is unusable, but not for
+  // damaged files, except the one that lists which records are withheld from a destination.
   static Result<std::shared_ptr<Log>> open(Options options);
 
   // Works like open(), but if the folder can't be used, records wait in memory as on a full disk.
@@ -118,15 +118,15 @@ class Log : public std::enable_shared_from_this<Log> {
   // one, it returns false and leaves `kept` untouched, and the caller must use append().
   bool lend(const RecordInfo& info, std::string_view payload, std::atomic<uint64_t>& announced,
             std::unique_ptr<RecordOwner>& kept);
-  // Takes a record whose payload ends with `record.shared`, which readers get without a copy. As a
-  // borrowed one, it is only written when write_borrowed() is called or the next one is appended,
-  // and `kept` is done then, or as soon as all readers have finished it. `announced` may be null.
+  // Adds a record whose payload ends with `record.shared`, which readers get without a copy. It is
+  // only written by write_borrowed() or the next append. `kept` is told then, or as soon as all
+  // readers have finished the record. `announced` may be null.
   uint64_t share(Record record, std::atomic<uint64_t>* announced,
                  std::unique_ptr<RecordOwner> kept);
   // Tells whether share() pays off: the readers have got all written records, and fewer than
   // `records_max` shared records are unfinished.
   bool can_share(size_t records_max) const;
-  // Writes all records that were borrowed or shared.
+  // Writes to disk all records whose memory the log has only borrowed or shared.
   void write_borrowed();
 
   // Counts items that were lost before they reached the log as dropped for every reader.
@@ -160,10 +160,10 @@ class Log : public std::enable_shared_from_this<Log> {
   Cursor position_of(const std::string& key) const;
   // Moves a reader that has no handle yet past records that aren't meant for it.
   void pass_over(const std::string& key, const Cursor& until);
-  // Replaces what a reader withholds. Call it before the reader gets this name, so that no crash
-  // leaves the reader without it.
+  // Sets the records that a reader must withhold. Call it before the reader gets this key, so that
+  // a crash can't leave the reader without the list.
   void withhold(const std::string& key, std::vector<Withheld> withheld);
-  // Leaves out the entries that the reader has passed.
+  // Returns what is withheld from the reader, except for records that it has already finished.
   std::vector<Withheld> withheld_by(const std::string& key) const;
 
   // Makes a log in another folder that has what this reader hasn't finished. The two logs share
@@ -198,7 +198,7 @@ class Log : public std::enable_shared_from_this<Log> {
  private:
   friend class Reader;
 
-  using RecordOffsets = std::map<uint64_t, uint64_t>;  // The key is the sequence.
+  using RecordOffsets = std::map<uint64_t, uint64_t>;  // Keyed by sequence number.
   struct Segment {
     std::string path;
     uint64_t first_sequence = 0;
@@ -208,8 +208,8 @@ class Log : public std::enable_shared_from_this<Log> {
     Counts counted_before = {};
     uint64_t bytes = 0;
     bool follows_disk_hole = false;  // This process lost the preceding records to disk errors.
-    bool is_reusable = false;        // No other log has this file.
-    // Once it is compacted, this says where the unfinished records have moved.
+    bool is_reusable = false;        // No other log shares this segment file.
+    // After the segment is compacted, this has the new offsets of its unfinished records.
     std::shared_ptr<const RecordOffsets> moved = nullptr;
   };
   struct UnwrittenRecord {
@@ -317,11 +317,11 @@ class Log : public std::enable_shared_from_this<Log> {
   uint64_t memory_bytes_ GUARDED_BY(mutex_) = 0;  // Excludes borrowed and shared records.
   // The number of unfinished shared records in memory.
   size_t shared_records_ GUARDED_BY(mutex_) = 0;
-  // A shared record that the only reader gets next.
+  // The in-memory record that the only reader gets next, without a read from disk.
   std::optional<Record> just_written_ GUARDED_BY(mutex_);
   std::vector<std::unique_ptr<RecordOwner>> released_ GUARDED_BY(mutex_);
   std::optional<Error> folder_problem_ GUARDED_BY(mutex_);
-  uint64_t synced_end_ GUARDED_BY(mutex_) = 0;  // sync() has synced the records before this.
+  uint64_t synced_end_ GUARDED_BY(mutex_) = 0;  // Records before this number are synced.
   uint64_t bytes_ GUARDED_BY(mutex_) = 0;
   uint64_t next_sequence_ GUARDED_BY(mutex_) = 1;
   // Records with lower sequence numbers were appended by an earlier process.

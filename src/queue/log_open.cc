@@ -31,7 +31,8 @@ Result<> Log::check_folder() const {
   return {};
 }
 
-// Only an empty folder is used. Files have their own sequence numbers, and wait for the next start.
+// A folder that becomes usable late is only used if empty. Old files wait for the next start, as
+// they have their own sequence numbers.
 void Log::use_folder_if_new() {
   if (!folder_problem_ || !options_.files->create_folder(options_.folder)) return;
   const auto names = options_.files->list(options_.folder);
@@ -69,8 +70,8 @@ Result<> Log::align_cursors() {
   };
   if (readers_.empty()) return {};
   const auto sequence_of = [](const auto& each) { return each.second->progress.cursor().sequence; };
-  // Records that only some readers finished come back from their open batch with new numbers.
-  // Without the end file they may be lost instead, and the other readers have to count them.
+  // Records that only some readers finished are recovered from their open batch with new numbers.
+  // Without the end position's file they may be lost, and the other readers must count them.
   raise_end_to((end_file_ ? std::ranges::min_element(readers_, {}, sequence_of)
                           : std::ranges::max_element(readers_, {}, sequence_of))
                    ->second->progress.cursor());

@@ -206,7 +206,7 @@ Result<> Log::copy_for_reader(const std::string& key, const std::string& folder)
   progress.rewind();
   TRY(files.create_folder(folder));
   TRY(write_withheld(key, folder));
-  // The cursor comes first: segments without one would be given to any reader.
+  // The cursor file is written first, since segments without a cursor would go to any reader.
   const std::string cursor_path = folder + "/" + CursorFile::file_name(key);
   TRY(const auto cursor, CursorFile::create(files, cursor_path, key, progress.cursor()));
   TRY(cursor->sync());
@@ -326,7 +326,7 @@ void Log::expire(const std::string& key, WallTime before) {
   remove_passed();
 }
 
-// Records that the reader has got are dropped too, or they would keep its cursor back.
+// Records that were read but not acknowledged are dropped too, or they would hold the cursor back.
 void Log::drop_before(ReaderState& reader, const Boundary& boundary, DropReason reason) {
   count_dropped(reader, reader.progress.drop_before(boundary), reason);
 }

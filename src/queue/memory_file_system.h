@@ -27,7 +27,7 @@ class MemoryFileSystem final : public FileSystem {
   bool fail_writes = false;  // Makes writes fail without storing anything.
   bool fail_opens = false;   // Makes creating files fail.
   bool fail_truncates = false;
-  std::optional<std::string> denied_suffix;  // Existing files with such a name can't be opened.
+  std::optional<std::string> denied_suffix;  // Existing files with this suffix can't be opened.
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override {
     const MutexLock lock(*mutex_);

@@ -58,7 +58,7 @@ struct OpenBatch::Header {
   std::atomic<uint64_t> announced;
   std::atomic<uint64_t> state;
   RecordInfo infos[2];
-  uint64_t number;  // 0 in files of older releases.
+  uint64_t number;  // Older releases wrote 0 here.
 };
 
 std::string OpenBatch::file_name(size_t lane) {

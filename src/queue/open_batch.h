@@ -1,9 +1,9 @@
-// The record that is being built, in memory that is a file: what has been committed survives the
-// death of the process (not that of the machine, which may leave anything: check what you find).
+// The record that is being built, in a memory-mapped file. Committed bytes survive a crash of the
+// process. After a crash of the machine, the file may hold anything, so its content must be
+// checked.
 //
-// The owner fills room() behind the committed bytes, commits after each thing it took, and in the
-// end appends the whole to a log and clears. After a crash a batch that is left over is found again
-// by open().
+// The owner writes into room(), commits after each item, and finally appends the record to a log
+// and clears it. After a crash, open() finds the batch that was left over.
 #pragma once
 
 #include <atomic>

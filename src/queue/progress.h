@@ -47,7 +47,7 @@ class Progress {
   void pass_finished();
 
   Cursor next_;
-  std::map<uint64_t, RecordRange> out_;  // The key is the sequence number.
+  std::map<uint64_t, RecordRange> out_;  // Records handed out, by sequence number.
   Counts out_counts_ = {};
   std::deque<RecordRange> finished_;  // The ranges are sorted by sequence number.
 };

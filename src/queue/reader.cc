@@ -77,7 +77,7 @@ std::optional<Record> Reader::take_from_memory() {
     if (log_->memory_.empty() || wanted < log_->memory_.front().sequence() ||
         wanted > log_->memory_.back().sequence())
       return std::nullopt;
-    // Sequences in memory have no holes.
+    // The records in memory have consecutive sequence numbers.
     record = copy_of(log_->memory_[wanted - log_->memory_.front().sequence()].record);
   }
   state_->progress.hand_out(record->header);

@@ -67,7 +67,7 @@ class Reader {
   Result<std::optional<Record>> read_at(const Place& place, uint64_t bytes_max);
   Result<std::optional<Record>> read_again(uint64_t sequence, uint64_t offset);
   bool hand_out(const RecordHeader& header);
-  // Passes over everything before `behind`.
+  // Drops all records before the boundary `behind`.
   void skip_to(const Log::Boundary& behind, DropReason reason);
 
   std::shared_ptr<Log> log_;
@@ -78,7 +78,7 @@ class Reader {
   std::vector<std::string> spare_ GUARDED_BY(spare_mutex_);
   // The last record that was read again. The search for a record of unknown offset starts there.
   std::pair<uint64_t, uint64_t> last_sequence_and_offset_ GUARDED_BY(log_->mutex_) = {0, 0};
-  // The segment that is open, and where in it to go on.
+  // The open segment file, and the offset at which reading continues.
   std::unique_ptr<File> file_;
   uint64_t segment_ = 0;
   uint64_t offset_ = 0;

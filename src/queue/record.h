@@ -25,13 +25,13 @@ Counts operator-(const Counts& a, const Counts& b);
 // Information from the owner about a record. It is plain data, because it is also stored in the
 // open batch's file.
 struct RecordInfo {
-  uint32_t kind = 0;  // The log's owner defines the meaning.
-  // Records of one lane are in order; those of different lanes (of equally many) are independent.
+  uint32_t kind = 0;  // The log's owner defines the kinds.
+  // Records in one lane keep their order. Different lanes with the same `lanes` are independent.
   uint16_t lane = 0;
   uint16_t lanes = 1;
   std::array<uint32_t, count_kinds> counts = {};
   uint32_t unpacked_bytes = 0;   // The owner may store the size before compression here.
-  uint32_t format = 0;           // The log's owner defines the meaning.
+  uint32_t format = 0;           // A number whose meaning the log's owner defines.
   int64_t time_min = INT64_MAX;  // The times of the oldest and newest item, in the owner's unit.
   int64_t time_max = INT64_MIN;
 
@@ -43,7 +43,7 @@ struct RecordHeader {
   uint64_t sequence = 0;
   uint32_t payload_bytes = 0;
   int64_t appended_at = 0;     // Milliseconds since the epoch.
-  Counts counted_before = {};  // Items in the log before this record, since it began.
+  Counts counted_before = {};  // The number of items ever appended before this record.
   RecordInfo info;
   uint64_t payload_checksum = 0;
 

@@ -101,7 +101,7 @@ Result<ConfigSource> read_finished_config(const std::string& path,
   for (std::chrono::milliseconds waited{};; waited += pause) {
     TRY(auto source, read_config(path));
     if (std::ranges::none_of(source.files, is_open_for_writing)) {
-      // A writer may have finished since the reading. A pipe can't be read twice.
+      // A process may have finished writing a file since it was read. A pipe can't be read twice.
       if (!std::ranges::all_of(source.files, is_regular)) return source;
       TRY(const auto again, read_config(path));
       if (again.sha256() == source.sha256()) return source;

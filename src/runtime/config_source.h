@@ -33,9 +33,9 @@ ConfigSource config_from_text(std::string name, std::string text, std::string mo
 // Errors are the reason alone: "open x: no such file or directory".
 Result<ConfigSource> read_config(const std::string& path);
 
-// Reads as read_config() does, once no writer has the files open: a half-written file may lack its
-// guards. A program may never close a file, so after some seconds it calls `warn`, if that is set,
-// and returns what is there.
+// Like read_config(), but waits until no writer has the files open, since a half-written file may
+// lack its security settings. A writer may never close a file, so after some seconds this calls
+// `warn`, if that is set, and returns what is there.
 Result<ConfigSource> read_finished_config(const std::string& path,
                                           const std::function<void(const std::string&)>& warn);
 bool is_open_for_writing(const syntax::SourcePointer& source);

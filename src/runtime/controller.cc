@@ -114,7 +114,7 @@ void Controller::State::note_attempt(const std::string& tried_hash, bool is_succ
   const bool shows_running = keeps_former();
   const bool has_refused = shows_running && has_refused_content();
   MutexLock lock(mutex);
-  // If the text in force is refused, a module is to blame, which can be mended without a reload.
+  // If the running configuration is refused, a module is at fault; fixing it needs no reload.
   is_last_text_accepted = is_success || tried_hash == hash;
   is_applied_in_part = false;
   metrics.tried(shows_running ? hash : tried_hash, is_success && !has_refused,
@@ -206,19 +206,19 @@ Task<> Controller::State::follow_offers() {
   }
 }
 
-// Reloads the texts in force with the new module contents, and refuses those it doesn't accept.
+// Reloads the running configuration with new module contents, and refuses those that fail.
 Task<LoadResult> Controller::State::decide_offers(ConfigSource in_force, TextOffers known) {
   const ModuleOffers offers(root);
   LoadOrKeep::Next next{.content = *parse_content(in_force), .is_text_new = false};
   next.texts = co_await settled_texts();
   next.gives_way_beyond = std::move(known);
   LoadResult loaded = co_await apply_or_keep(std::move(next));
-  if (has_given_way(loaded)) co_return loaded;  // The offers will be tried again.
+  if (has_given_way(loaded)) co_return loaded;  // The new contents will be tried again later.
   offers.refuse_new(loaded ? "the block of its import can't be evaluated" : loaded.error().message);
   co_return loaded;
 }
 
-// Loads the new texts and modules. Returns whether a refused content may succeed on a retry.
+// Loads changed file contents and modules. Returns whether a refused change may succeed on a retry.
 Task<bool> Controller::State::load_offers() {
   const auto hold = co_await loading.lock(AsyncLock::Mode::exclusive);
   ConfigSource in_force{.module_path = module_path};
@@ -240,7 +240,7 @@ Task<bool> Controller::State::load_offers() {
   LoadResult loaded;
   const ModuleOffers offers(root);
   if (offers.has_new() || !known.empty()) ++tried_changes;
-  // A load would also take the texts that have to wait.
+  // No load starts while some changed texts have to wait, since it would apply them too.
   if ((offers.has_new() || offers.has_refused() || !with_modules.empty()) && !changes.has_waiting())
     loaded = co_await decide_offers(in_force, known);
   // If several modules changed and the load failed, try each alone so that the good ones get in.
@@ -251,7 +251,7 @@ Task<bool> Controller::State::load_offers() {
     if (!is_cut_short) is_cut_short = has_given_way(co_await decide_offers(in_force, known));
   }
   if (is_cut_short) co_return true;
-  // A refused module must not keep a revoked password valid. Other texts wait for the module.
+  // Apply texts that may revoke a password even if the module is refused. Other texts wait for it.
   std::erase_if(with_modules, [](const auto& each) {
     const auto open = each.second.node->open_offer();
     return !open || open->exports != each.second.exports;
@@ -294,7 +294,7 @@ Task<LoadResult> Controller::load(ConfigSource source) {
   co_return co_await state_->load(std::move(source));
 }
 
-// The caller holds `loading`, and a snapshot of the files.
+// Loads a configuration. The caller holds the `loading` lock and a snapshot of the files.
 Task<LoadResult> Controller::State::load(ConfigSource source) {
   using Stage = LoadFailure::Stage;
   {

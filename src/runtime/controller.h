@@ -29,7 +29,7 @@ namespace alloy::runtime {
 class ConfiguredService {
  public:
   virtual ~ConfiguredService() = default;
-  // The name of its block.
+  // Returns the name of the block that configures the service.
   virtual std::string_view block_name() const = 0;
   virtual Stability stability() const { return Stability::generally_available; }
   // Returns the schema of the block. Null means that the service can't be configured.
@@ -40,8 +40,8 @@ class ConfiguredService {
   virtual std::string_view doubt_about(const void*) const { return {}; }
   // Returns the numbers of the ports that are free once configure() has had these arguments.
   virtual std::set<std::string> ports_freed_by(const void*) const { return {}; }
-  // Applies new arguments, which differ from the last ones. Without a block it gets the defaults
-  // (first load: always called once).
+  // Applies arguments that differ from the last ones, or the defaults if the service has no block.
+  // The first load always calls it once.
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
   // Refuses all clients until the next configure(). Only services with access guards need it.
   enum class Except : unsigned char { nothing, reloads };
@@ -60,17 +60,16 @@ struct ControllerOptions {
   std::shared_ptr<LogSink> log_sink;  // Configured by the `logging` block.
   const Services& services;           // The services that components can use.
   std::vector<ConfiguredService*> configured_services;
-  // Blocks that only the program's own configuration may have.
+  // The names of service blocks that only the program's main configuration may have.
   std::vector<std::string> services_elsewhere;
   std::string storage_path = "data-alloy/";
   Stability stability_min = Stability::generally_available;
   bool community_enabled = false;
-  std::string cluster_name;  // A label of alloy_config_hash.
+  std::string cluster_name;  // The value of a label on the metric alloy_config_hash.
   Duration shutdown_deadline = 10min;
   // Whether a reload in which a component fails is refused (load_or_keep.h).
   bool keeps_on_failure = false;
-  // Imports from the network check their content against it. If it is null, they keep no disk
-  // copies.
+  // Remote imports check their content against this lock. Without one, they keep no disk copies.
   ModuleLock* module_lock = nullptr;
   std::string lock_file = {};  // If this path is set, each load reads the file into `module_lock`.
   // Reads the configuration for load_path(). It is called on a thread that may block.
@@ -95,7 +94,7 @@ struct LoadFailure {
   syntax::Diagnostics diagnostics;             // Empty if reading failed.
   std::vector<syntax::SourcePointer> sources;  // For rendering the diagnostics.
   bool may_pass = false;                       // Trying again without a change may help.
-  bool has_given_way = false;                  // A trial was cut short. Never seen by callers.
+  bool has_given_way = false;  // A trial load was cut short; callers never see this.
 };
 
 using LoadResult = std::expected<void, LoadFailure>;

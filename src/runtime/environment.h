@@ -23,7 +23,8 @@ struct RunningNode;
 class Sketch;
 using RunningNodes = std::map<std::string, RunningNode>;     // The key is the global id.
 using ModuleContents = std::map<std::string, ConfigSource>;  // The key is the import's global id.
-using InheritedExports = std::map<std::string, std::shared_ptr<const void>>;  // By global id.
+// The key is the global id.
+using InheritedExports = std::map<std::string, std::shared_ptr<const void>>;
 
 // A component's trial copy stores here what it has read, so the commit needn't read it again.
 struct Reading {
@@ -49,13 +50,14 @@ struct Environment {
   const ModuleRoom::Total blocks_in_modules = std::make_shared<std::atomic<size_t>>(0);
   // With --config.on-failure=keep, a node notifies this event instead of using new content.
   Event content_offered;
-  Event text_offered;  // Without --config.on-failure=keep, signals that a new text was read.
+  Event text_offered;  // Signals new content of a text source, unless --config.on-failure=keep.
   // While a prepared load is committed, the nodes use the contents that their trial copies used.
   Current<ModuleContents> prepared_modules;
-  Current<TextOffers> prepared_texts;  // Also set while several texts change together.
+  Current<TextOffers> prepared_texts;  // Also set while several files change together.
   Current<InheritedExports> inherited_exports;
   Current<Readings> prepared_readings;
-  // The controller sets this for each load and each change, so that all read the same generations.
+  // The controller sets this for each load or change, so that all nodes read the same file
+  // versions.
   Current<FileSnapshot> files;
   Current<std::string> config_mount;  // Only set if the configuration is in a mount.
 

@@ -10,7 +10,7 @@ namespace alloy::runtime {
 // This class is thread-safe.
 class GuardedPorts {
  public:
-  // Returns a warning for each guard that one of these ports had and now lacks.
+  // Returns a warning for each authentication setting that one of these ports had and now lacks.
   std::set<std::string> take_over(const GuardsByPort& ports) {
     std::set<std::string> warnings;
     const MutexLock lock(mutex_);

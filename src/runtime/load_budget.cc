@@ -53,7 +53,7 @@ uint64_t LoadBudget::resident_bytes_before(uint64_t now) const {
 LoadBudget::Change LoadBudget::join_change() {
   const MutexLock lock(mutex_);
   Change change = change_.lock();
-  // A change ends after this time, because the heap also grows for unrelated reasons.
+  // A configuration change is measured only this long, as the heap also grows for other reasons.
   constexpr Duration change_time_max = 1min;
   const SteadyTime now = real_clock().steady();
   if (change != nullptr && now - *std::static_pointer_cast<SteadyTime>(change) < change_time_max)
@@ -67,7 +67,7 @@ LoadBudget::Change LoadBudget::join_change() {
 }
 
 LoadBudget::Share LoadBudget::share_for_block(uint64_t input_bytes, StopToken stop) const {
-  // An input of this size is allowed 16 MiB.
+  // An input of this size gets a budget of 16 MiB.
   constexpr uint64_t own_input_bytes = 512 << 10;
   constexpr uint64_t own_steps = 2000;
   constexpr uint64_t steps_per_input_byte = 8;

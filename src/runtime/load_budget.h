@@ -21,8 +21,8 @@ class LoadBudget {
   void begin_load();
   void end_load();
   bool is_loading() const;
-  // Returns the size that the program had when the present load began, or when the present change
-  // first asked. Outside of both, that is `now`.
+  // Returns the resident memory when the current load began, or when the current change first
+  // called this function. Outside of both, it returns `now`.
   uint64_t resident_bytes_before(uint64_t now) const;
 
   // Between loads, the evaluations that one change triggers share a limit while any of them holds

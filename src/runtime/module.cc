@@ -61,7 +61,7 @@ void announce_removal(const Node& node) {
       listener->prepare_removal();
 }
 
-// Tells whether a component that may be getting telemetry may lead it elsewhere from now on.
+// Tells whether an existing component that may receive telemetry could now route it elsewhere.
 bool may_reroute(const Node& node, const Structure& previous) {
   return dynamic_cast<const ComponentNode*>(&node) != nullptr && may_take_telemetry(node) &&
          previous.find(node) != nullptr;
@@ -383,7 +383,7 @@ Task<Outcome> Module::evaluate_block(StructurePointer structure, uint32_t index,
   co_return co_await attempt();
 }
 
-// The arguments of a component that is switched off are only evaluated by the trial of a singleton.
+// A disabled component's arguments are only evaluated in the trial load of a cluster singleton.
 Task<Outcome> Module::evaluate_with_lifecycle(Member member, BlockContext context, Extent extent) {
   const NodePointer& node = member.node;
   const auto lifecycle = decode_lifecycle(context.block->body, context.evaluation());

@@ -62,8 +62,8 @@ struct ModuleFailure {
   bool may_pass = false;
   bool is_hopeless = false;                    // No further module should be tried in this load.
   bool needs_senders_stopped = false;          // Nothing was changed, for lack of `stop_senders`.
-  bool has_given_way = false;                  // A trial was cut short, and has to be repeated.
-  std::set<std::string> suspected_texts = {};  // A trial names the offers that may be the cause.
+  bool has_given_way = false;                  // A trial load was cut short, and must be repeated.
+  std::set<std::string> suspected_texts = {};  // The changed inputs that a trial load blames.
 };
 
 class Module final : public NodeOwner, public std::enable_shared_from_this<Module> {
@@ -75,8 +75,8 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
 
   // Applies a configuration. Running nodes that have not changed are left alone.
   Task<std::expected<void, ModuleFailure>> load(ModuleContent content);
-  // Called with content that can't be loaded; see Node::shut_for_new_guards. The nodes that it
-  // shuts refuse clients until the next load.
+  // Shuts the nodes that would gain authentication from content that can't be loaded. They refuse
+  // clients until the next load; see Node::shut_for_new_guards.
   Task<std::string> shut_for_new_guards(ModuleContent content,
                                         std::shared_ptr<EvaluationBudget> budget);
   // Evaluates the current structure as a load does. If `texts` are given, which may belong to inner
@@ -182,18 +182,18 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   void start_nodes(const Structure& structure);
   void start_node(const NodePointer& node);
   void node_ended(Node& node, NodeTask& task, const std::exception_ptr& thrown);
-  // The nodes in `staying` go on, and only stop what their modules have replaced.
+  // The nodes in `staying` keep running, and only stop the replaced components inside them.
   Task<> stop_nodes(StructurePointer structure, std::vector<uint32_t> indices,
                     std::set<uint32_t> staying = {});
   Task<> wait_for(NodePointer node, std::shared_ptr<NodeTask> task, SteadyTime deadline);
 
   Environment& environment_;
   ModuleOptions options_;
-  ModuleRoom room_{environment_.blocks_in_modules};  // Only loads use this member.
+  ModuleRoom room_{environment_.blocks_in_modules};  // Only configuration loads use this member.
   // These ports are kept open for sources that are rebuilt. Only loads use this member.
   std::vector<std::unique_ptr<net::KeptPorts>> kept_ports_;
   // The next three members are only used while all nodes are evaluated. `users_of_swaps_` has the
-  // nodes that send to a module that swaps.
+  // nodes that send to a module whose components are being replaced.
   FileSnapshotPointer files_;
   std::function<Task<>()> stop_outer_senders_;
   std::set<uint32_t> users_of_swaps_;

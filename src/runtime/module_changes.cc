@@ -20,7 +20,7 @@ double seconds(Duration duration) { return std::chrono::duration<double>(duratio
 }  // namespace
 
 void Module::node_changed(Node& node) {
-  if (environment_.sketch != nullptr) return;  // A sketch is evaluated once, and has no tasks.
+  if (environment_.sketch != nullptr) return;  // A static check evaluates once, and runs no tasks.
   MutexLock lock(mutex_);
   node.schedule.changed_at = ++time_;
   changed_.push_back(node.shared_from_this());
@@ -33,7 +33,7 @@ void Module::node_due(Node& node) {
   wake_propagation();
 }
 
-// An inner module takes its texts when it is loaded, together with its new arguments.
+// A nested module gets its changed texts when it is loaded, together with its new arguments.
 void Module::accept_prepared_texts(const Structure& structure) const {
   if (const auto texts = environment_.prepared_texts.get())
     for (const auto& [id, offer] : *texts)
@@ -69,7 +69,7 @@ Task<> Module::propagate(std::shared_ptr<Module> self, LoadBudget::Change /*held
     });
     self->request_evaluations(structure, changed, hold);
     for (const auto& node : overdue) {
-      // A second request for the same change would ask a server that fails twice.
+      // A second evaluation for the same change would query a failing server twice.
       if (const MutexLock lock(self->mutex_); node->schedule.is_postponed && node->schedule.is_busy)
         continue;
       if (const uint32_t* index = structure->find(*node))
@@ -84,7 +84,7 @@ void Module::request_evaluations(const StructurePointer& structure,
                                  const std::vector<NodePointer>& changed,
                                  const AsyncLock::Hold& hold) {
   std::set<uint32_t> outdated;
-  bool is_judged = true;  // A local value only passes on a change that has been judged already.
+  bool is_judged = true;  // A change of a local value only repeats one that was already checked.
   bool has_import = false;
   for (const NodePointer& cause : changed) {
     const uint32_t* const cause_index = structure->find(*cause);
@@ -158,12 +158,12 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
   }
 }
 
-// Returns the modules that have one of the new texts inside, and the imports that change with them.
+// Returns the modules that contain a changed configuration text, and the imports that change too.
 std::set<uint32_t> Module::find_holders_of_change(const Structure& structure) const {
   std::set<uint32_t> holders;
   const auto texts = environment_.prepared_texts.get();
   if (texts == nullptr || texts->empty()) return holders;
-  // A prepared load names all its imports, not only those that change.
+  // After a trial load, the prepared modules include all imports, not only the changed ones.
   const auto modules =
       environment_.options.keeps_on_failure ? nullptr : environment_.prepared_modules.get();
   for (const uint32_t index : structure.order) {
@@ -195,7 +195,7 @@ UpdateOrder Module::order_change(const Structure* previous, const Structure& nex
   return order;
 }
 
-// Nodes that were postponed before, and no longer are, are due at once.
+// Postpones these nodes. Those that were postponed before but aren't now are due at once.
 void Module::postpone(const Structure& structure, const std::set<uint32_t>& nodes) {
   const MutexLock lock(mutex_);
   holds_postponed_ = !nodes.empty();

@@ -1,4 +1,4 @@
-// Keeps the clients out of a module's servers while a text with a new guard for them fails.
+// Keeps clients out of a module's servers while a version that adds authentication fails to load.
 #include "runtime/graph/blocks.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
@@ -34,7 +34,7 @@ Task<std::string> Module::shut_for_new_guards(ModuleContent content,
     if (block == nullptr) continue;
     const auto found = present->by_id.find(block_id(*block));
     if (found == present->by_id.end()) continue;
-    // Only the running module has read what it imports.
+    // Use the running module's declarations, since only it has read its imports.
     const bool is_declared = declares->find(block->name, content.occasion).block != nullptr;
     const std::string reason =
         co_await shut_failed_node(present, found->second,
@@ -51,7 +51,7 @@ Task<std::string> Module::shut_for_new_guards(ModuleContent content,
   co_return first_reason;
 }
 
-// The node fails with this reason until the next load.
+// Marks the node as failed with this reason until the next load.
 void Module::shut(Node& node, const std::string& reason) {
   node.evaluated(failed(reason), environment_.options.clock.wall());
   const MutexLock lock(mutex_);

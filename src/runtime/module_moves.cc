@@ -28,7 +28,7 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
     moves[index] = (co_await add_to(&forecast, next, index)).moves;
   if (removed.empty() && std::ranges::all_of(moves, [](auto& each) { return each.second.empty(); }))
     co_return;
-  // A new module only shows its sources once it is evaluated.
+  // The sources inside a new module are only known once it is evaluated.
   for (const uint32_t index : next->order)
     if (const Node& node = *next->members[index].node;
         !moves.contains(index) && is_module_node(node) && !previous->find(node))
@@ -54,7 +54,7 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
       moving.push_back(source);
     }
   }
-  // A source that is renamed is a removed one whose port another one wants.
+  // A removed source counts as renamed if another source wants its port.
   for (auto& [source, ports, given_up] : removed) {
     if (std::ranges::none_of(given_up, is_wanted)) continue;
     closing.merge(ports);

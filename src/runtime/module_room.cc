@@ -35,7 +35,7 @@ std::optional<ModuleFailure> Module::take_room(const Structure& next) {
   }
   if (taken) return std::nullopt;
   ModuleFailure refusal{.is_structure = true, .is_hopeless = true};
-  // Services come first, and may have no block.
+  // The error points at the first member that has a block; services may have none.
   const auto first = std::ranges::find_if(
       next.members, [](const Member& member) { return static_cast<bool>(member.binding->text); });
   refusal.diagnostics.add_error(

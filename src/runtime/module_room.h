@@ -12,7 +12,7 @@
 
 namespace alloy::runtime {
 
-// Each module holds one share of the total, which is released when the module is destroyed.
+// A module's share of a size limit for all modules. It is released when the module is destroyed.
 class ModuleRoom {
  public:
   using Total = std::shared_ptr<std::atomic<size_t>>;  // Shared by all modules of a graph.
@@ -22,7 +22,7 @@ class ModuleRoom {
   ModuleRoom(const ModuleRoom&) = delete;
   ModuleRoom& operator=(const ModuleRoom&) = delete;
 
-  // Sets the module's share. A long module id counts extra, because each block has copies of it.
+  // Reserves this module's share of the block limit. A long id counts extra, as blocks copy it.
   Result<> resize(size_t blocks, size_t id_bytes) {
     const size_t wanted = (blocks + blocks_per_module) * (1 + id_bytes / usual_id_bytes);
     if (wanted > taken_) TRY(check(*total_ + (wanted - taken_)));

@@ -185,8 +185,8 @@ Task<> Module::stop_keeping_ports(std::vector<uint32_t> sources) {
   co_await kept_ports_.back()->keep_closed_by(stop_pipelines(std::move(sources)));
 }
 
-// Of a module, only the pipelines stop. What its other nodes have fetched may not be available
-// again.
+// Only a module's pipelines are stopped, since data that its other nodes have fetched may not be
+// available again.
 Task<> Module::stop_pipelines(std::vector<uint32_t> indices) {
   const StructurePointer present = structure();
   sort_for_stopping(indices, present->graph.heights(present->order));
@@ -230,7 +230,7 @@ void Module::discard_if_ended(Node& node) {
   node.discard(environment_.options.clock.wall());
 }
 
-// Starts what is not running, dependencies first.
+// Starts the nodes that aren't running, dependencies first.
 void Module::start_nodes(const Structure& structure) {
   {
     MutexLock lock(mutex_);
@@ -269,8 +269,8 @@ void Module::start_node(const NodePointer& node) {
   boost::asio::co_spawn(
       node->strand(), node->run(task->stop.get_token()),
       [self = shared_from_this(), ended = node, task](const std::exception_ptr& thrown) mutable {
-        // Both references are released first, because the waiting code expects to hold the last
-        // one.
+        // The module and node references are released first, as the waiting code expects to hold
+        // the last.
         std::exchange(self, nullptr)->node_ended(*std::exchange(ended, nullptr), *task, thrown);
         task->is_done = true;
         task->done.notify();

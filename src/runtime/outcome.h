@@ -14,9 +14,9 @@ struct Failure {
   std::string message;                 // One sentence, which the node's health shows.
   syntax::Diagnostics diagnostics;     // If empty, the failure concerns the whole block.
   bool may_pass = false;               // Tells whether trying again without a change may help.
-  bool is_of_inner_nodes = false;      // The node's module has the new text, and fails with it.
+  bool is_of_inner_nodes = false;      // The new content was applied, and failed inside the module.
   bool needs_rebuilding = false;       // The component can't be updated while it runs.
-  bool needs_senders_stopped = false;  // Nothing has changed; see BlockContext::stop_senders.
+  bool needs_senders_stopped = false;  // The update needs the senders stopped; nothing changed.
 
   // An error of a request names its URL, which may have a token.
   static Failure whole(std::string message) {

@@ -17,8 +17,8 @@ bool may_hold_singleton(const Member& member) {
           may_be_singleton(member.binding->text.tree().block->body));
 }
 
-// Returns the sets of members that may hold singletons and lead to each other, or to the same
-// combining component.
+// Groups the nodes that may hold singletons and send data to each other, or to the same combining
+// component.
 std::map<uint32_t, std::vector<uint32_t>> find_bound_members(const Structure& structure) {
   const size_t size = structure.members.size();
   std::vector<bool> holds(size);

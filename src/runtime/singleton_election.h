@@ -22,15 +22,16 @@ class SingletonElection {
   // Computes the groups of singletons for the structure that is evaluated from now on.
   void find_groups(const Structure& structure);
   SingletonContext context_of(const Structure& structure, uint32_t index);
-  // Offers the singleton to the cluster. After the first call for a group, the answer only changes
-  // together with a call of `changed`.
+  // Makes this node a candidate to run the singleton, and tells whether it is elected. After the
+  // first call for a group, the result only changes along with a call of `changed`.
   bool is_elected(const Node& node, const SingletonContext& context);
-  // These withdraw the candidacy of one singleton, or of all that the structure no longer has.
+  // These withdraw this node's candidacy for one singleton, or for all that the graph no longer
+  // has.
   void withdraw(const Node& node);
   void withdraw_removed(const Structure& structure);
   bool is_elsewhere(const Node& node);
-  // Until end(), `changed` is called when an answer that was given has become wrong. It must only
-  // queue work.
+  // Until end(), `changed` is called when a result of is_elected() changes. It must only queue
+  // work.
   void follow(std::function<void()> changed);
   void end();
 
@@ -48,7 +49,7 @@ class SingletonElection {
   Mutex mutex_;
   // Maps the index of a member to its group. Members without a group have no entry.
   std::map<uint32_t, std::shared_ptr<const cluster::SingletonGroup>> groups_ GUARDED_BY(mutex_);
-  std::vector<bool> followers_ GUARDED_BY(mutex_);  // See SingletonContext.
+  std::vector<bool> followers_ GUARDED_BY(mutex_);  // SingletonContext::is_follower, by member.
   // The key is the id of a singleton. The singletons of a group share one candidacy.
   std::map<std::string, std::shared_ptr<Candidacy>> candidacies_ GUARDED_BY(mutex_);
   Cluster::Subscription subscription_;

@@ -12,12 +12,12 @@ namespace {
 
 struct ChangedMeaning {
   std::string_view since;       // The release that changed the meaning.
-  std::string_view subject;     // What the changelog tells its readers to look for.
+  std::string_view subject;     // The keyword under which the changelog describes the change.
   std::string_view schema_has;  // A field name that identifies the kind of block.
   std::string_view attribute;
   std::string_view literal_has;
-  std::string_view beside = {};   // A field that must also be written.
-  std::string_view without = {};  // A field that must not be written.
+  std::string_view beside = {};   // Another field that must be set too.
+  std::string_view without = {};  // The warning only applies if this field is absent.
   std::string_view message;
   std::string_view remedy;
 };

@@ -44,7 +44,7 @@ class BlockChecker {
 
 void BlockChecker::add_unknown(const Schema& schema, std::string_view kind, std::string_view name,
                                syntax::Span span) {
-  // A hint searches the whole schema, and no more errors than these are shown.
+  // Each hint searches the whole schema, so only the errors that are shown get one.
   constexpr size_t hinted_max = 100;
   found_.add({.range = {std::string(file_), span.start, span.end},
               .message = fmt::format("unrecognized {} name \"{}\"", kind, name),

@@ -80,7 +80,7 @@ std::optional<EvaluationError> find_certain_error(const Schema& schema, syntax::
   if (!empty.mistake || empty.mistake->message() != message) return std::nullopt;
   const auto is_named = [&](std::string_view name) { return message.contains(name); };
   if (std::ranges::any_of(filled.unknown_names, is_named)) return std::nullopt;
-  // Both placeholders of a text may fail alike, so the error must name a known attribute.
+  // Both placeholders for an unknown text may fail alike, so the error must name a known attribute.
   if (!filled.unknown_names.empty() && std::ranges::none_of(filled.known_names, is_named))
     return std::nullopt;
   return filled.mistake;

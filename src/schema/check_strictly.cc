@@ -28,7 +28,7 @@ const Variables& no_variables() {
 
 // Returns the largest parts that can be evaluated by themselves.
 std::vector<const syntax::Expression*> separate_parts(const syntax::Expression& expression) {
-  // The other parts of a loop may use its variables.
+  // Only a loop's collection stands alone, since its other parts may use the loop variables.
   if (const auto* loop = syntax::as<syntax::LoopExpression>(expression)) return {loop->collection};
   // Each part is scanned again, so a long operator chain is split into all its operands at once.
   constexpr size_t steps_max = 100;
@@ -111,7 +111,7 @@ void StrictChecker::add(syntax::Span span, const EvaluationError& error, Notes n
   found_.add(std::move(diagnostic));
 }
 
-// The largest parts that are known are evaluated: nothing else can be said about the others.
+// Evaluates the largest subexpressions whose inputs are known. The rest can't be checked.
 std::optional<Value> StrictChecker::check_parts(const syntax::Expression& expression,
                                                 Quoting quoting) {
   // Each level of nesting may have a chain of operators, which is too deep for recursion.
@@ -185,7 +185,7 @@ StrictChecker::Knowledge StrictChecker::check_attribute(
   return Knowledge::wrong;
 }
 
-// `object` holds the value of the attribute. Go takes a zero for the default, so that is accepted.
+// `object` holds the attribute's value. Go treats zero as the default, so zero is accepted.
 void StrictChecker::check_refused(const Schema& schema, const void* object,
                                   const syntax::AttributeStatement& attribute) {
   const std::string_view name = attribute.name.name;
@@ -217,7 +217,7 @@ void StrictChecker::check_dynamic(const Schema& outer, const syntax::BlockStatem
   iterators_.pop_back();
 }
 
-// A block within another one.
+// Checks a block that is nested in another block.
 void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatement& block) {
   if (syntax::is_dynamic(block)) return check_dynamic(outer, block);
   const FoundField found = find_field(outer, nullptr, block.name);
@@ -227,7 +227,7 @@ void StrictChecker::check_block(const Schema& outer, const syntax::BlockStatemen
     return add(block.header_span(), EvaluationError::whole(unsupported_message(field, block.name)));
   const Schema* schema = schema_inside(field);
   if (schema == nullptr) return check_map(block);
-  // Grafana Alloy only looks at labels when it runs.
+  // Grafana Alloy only checks a block's label at run time.
   const bool needs_label = static_cast<bool>(find_label(*schema, nullptr));
   if (block.label.empty() == needs_label) {
     const auto decoded = decode_into(*schema, block, evaluation(), schema->create().get());
@@ -261,7 +261,7 @@ void StrictChecker::check(const Schema& schema, const syntax::BlockStatement& bl
   if (!iterators_.empty() || syntax::has_dynamic_block(block.body)) return;
   if (are_settings_known) ask_strictly(schema, block, object.get());
   if (has_error_in(block.span())) return;
-  // The same values are made again, and no more than two copies of them exist at a time.
+  // The values are evaluated again, but at most two copies exist at a time, so the budget is reset.
   budget_.release_down_to(bytes_before);
   const auto mistake =
       find_certain_error(schema, block.body, evaluation(),

@@ -19,14 +19,14 @@ class StrictChecker {
  public:
   // Tells whether a reference has the same value on every machine, as the standard library does.
   using IsKnown = std::function<bool(const Reference&)>;
-  // Describes what a reference as a whole will give. Both are null if that is not known.
+  // The type that a reference will evaluate to. Both members are null if it isn't known.
   struct Referent {
     const MemberType* type = nullptr;  // Set if the reference names an export.
     const Schema* exports = nullptr;   // Set if the reference names a whole component.
   };
   using TypeOf = std::function<Referent(const Reference&)>;
 
-  // Adds to `found` what is not reported there yet.
+  // The checker adds its diagnostics to `found`, except for those that are already there.
   StrictChecker(std::string_view file, IsKnown is_known, TypeOf type_of, EvaluationBudget& budget,
                 syntax::Diagnostics& found)
       : file_(file),
@@ -35,9 +35,8 @@ class StrictChecker {
         budget_(budget),
         found_(found) {}
 
-  // Expressions that can't be evaluated, values that don't fit, refused fields, and
-  // structs that are refused by their own validate() or check_strictly(). The block's own label is
-  // not looked at.
+  // Reports expressions that can't be evaluated, values that don't fit, refused fields, and structs
+  // that their own validate() or check_strictly() refuses. The block's own label isn't checked.
   void check(const Schema& schema, const syntax::BlockStatement& block);
   // Checks an expression that may have any type: can it be evaluated?
   void check(const syntax::Expression& expression) { check_parts(expression, Quoting::shown); }
@@ -52,7 +51,7 @@ class StrictChecker {
   Knowledge check_attribute(const FoundField& found, const syntax::AttributeStatement& attribute);
   void check_refused(const Schema& schema, const void* object,
                      const syntax::AttributeStatement& attribute);
-  // Returns the value if the whole expression is known and right.
+  // Checks an expression's parts, and returns its value if all are known and valid.
   std::optional<Value> check_parts(const syntax::Expression& expression, Quoting quoting);
   // Checks whether references provide the type that the attribute, or the elements of its list,
   // need.

@@ -48,7 +48,7 @@ struct Decoding : Evaluation {
     // A component may parse any text that it gets.
     if (value->is_string() && type.kind != MemberKind::any)
       budget.require_bytes(value->as_string().size() * (parsed_bytes_per_byte / 2));
-    // Lists of targets are passed on as they are, or become smaller.
+    // Lists of targets aren't charged as copies: decoding shares them or makes them smaller.
     const bool is_copied =
         is_generated || (type.kind != MemberKind::any && type.kind != MemberKind::custom);
     if (is_copied) budget.release_down_to(before);
@@ -84,7 +84,7 @@ class ExpandedBody {
   }
   std::span<const ScopedStatement> statements() const { return statements_; }
 
-  // Keeps the access guards of a dynamic block whose collection is empty by accident.
+  // Keeps requiring authentication if a dynamic block with such settings is accidentally empty.
   void shut_lost_blocks(const Schema& schema, void* into, const Scope& scope) const {
     for (const auto& [name, contents] : lost_) {
       if (!find_field(schema, nullptr, name)) continue;

@@ -50,7 +50,7 @@ enum class FieldKind : unsigned char {
 
 enum class Presence : unsigned char { optional, required };
 
-// Says what becomes of a field that a configuration sets.
+// Says whether setting a field has an effect, is ignored, or is refused.
 enum class Support : unsigned char {
   works,
   ignored,  // The field is accepted but has no effect.
@@ -74,7 +74,7 @@ struct Field {
   std::span<const Field> inlined_fields = {};
   Support support = Support::works;
   Secrecy secrecy = Secrecy::none;
-  // A guard decides who is let in. If it is written but empty, it refuses everybody.
+  // Marks an authentication setting. If it is present but empty, all clients are refused.
   bool is_guard = false;
   bool is_ours = false;               // Grafana Alloy doesn't have this field.
   bool is_listening_address = false;  // The field says where the component listens.
@@ -126,12 +126,12 @@ struct FieldError {
 // The description of a struct: what the functions over schemas take.
 struct Schema {
   std::span<const Field> fields;
-  // A struct with all its defaults.
+  // Creates the struct with all its default values.
   std::shared_ptr<void> (*create)();
   void (*reset)(void* object);
-  // Null if there is nothing to check.
+  // Validates the struct. It is null if the struct has no checks.
   Result<> (*validate)(void* object);
-  // Looks at attributes only, never at blocks: called even if those are not known. May be null.
+  // Checks only attributes, so it is called even if nested blocks are unknown. May be null.
   std::vector<FieldError> (*check_strictly)(const void* object);
   // Tells whether the API also shows values that equal their default.
   bool shows_defaults = false;
@@ -179,7 +179,7 @@ inline constexpr bool is_block_list<std::vector<T>> = Structure<T>;
 template <class T>
 inline constexpr auto field_table = T::schema();
 
-// These aren't constexpr, so calling one for a wrong schema gives a compile error with its name.
+// These functions aren't constexpr, so an invalid schema gives a compile error that names one.
 void schema_has_a_field_without_a_name();
 void schema_has_a_field_without_documentation();
 void schema_has_a_name_that_is_no_identifier();
@@ -316,9 +316,9 @@ consteval Field one_of(std::string_view name, std::string_view doc) {
   return schema_internal::field<pointer>(FieldKind::one_of, Presence::optional, name, doc);
 }
 
-// A complete schema, in the order in which the API and the documentation show it. Structs that
-// contain each other can't deduce its type; one of them declares schema() with it and defines it
-// after the other: static constexpr Fields<2> schema();
+// A struct's complete list of fields, in the order in which the API and the documentation show
+// them. For structs that contain each other, the type can't be deduced: one declares `static
+// constexpr Fields<2> schema();` and defines it after the other struct.
 template <size_t count>
 using Fields = std::array<Field, count>;
 

@@ -3,7 +3,7 @@
 namespace alloy {
 namespace {
 
-// The alternative of one-of blocks that a full name means.
+// Returns the alternative of a one-of block that a full name such as "stage.json" refers to.
 const Field* find_alternative(const Field& one_of, std::string_view name) {
   if (!name.starts_with(one_of.name)) return nullptr;
   name.remove_prefix(one_of.name.size());

@@ -12,7 +12,7 @@ namespace alloy {
 struct FoundField {
   const Field* field = nullptr;
   void* owner = nullptr;
-  // For one-of blocks: the alternative, a field of the elements.
+  // For one-of blocks, the chosen alternative: a field of the list's elements.
   const Field* alternative = nullptr;
 
   explicit operator bool() const { return field != nullptr; }

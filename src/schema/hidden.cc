@@ -67,7 +67,7 @@ Value hide_credentials(const Object& by_name, CredentialTest is_credential) {
   return Value::object(Object::ordered(std::move(members)));
 }
 
-// The body of a request is often a login. Grafana Alloy's API shows it, so it has no mark.
+// A request body often holds credentials, but isn't marked secret, as Grafana Alloy's API shows it.
 bool is_request_body(const Field& field) {
   return field.name == "body" && field.type->kind == MemberKind::string;
 }

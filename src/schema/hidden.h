@@ -1,4 +1,4 @@
-// What may be shown of an argument's value.
+// Decides which parts of an argument's value may be shown, and which are hidden as secrets.
 #pragma once
 
 #include "schema/fields.h"

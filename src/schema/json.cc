@@ -58,7 +58,7 @@ Typing typing_of(const MemberType& type) {
   return inner->kind == MemberKind::custom ? Typing::capsule : Typing::plain;
 }
 
-// Nothing marks the secrets among a module's arguments, so their names have to.
+// A module's arguments don't declare which are secret, so this is guessed from their names.
 bool is_secret_name(std::string_view name) {
   return name != "key" && (carries_credentials(name) || name.ends_with("connection_string"));
 }
@@ -355,7 +355,7 @@ Result<> BodyWriter::map_block(std::string_view name, const MemberType& type, co
   return {};
 }
 
-// Writes the alternative that is set in each element.
+// Writes a list of one-of blocks, each as the alternative that is set.
 Result<> BodyWriter::alternatives(const Field& field, const void* member, syntax::Body written) {
   const auto is_meant = [&field](std::string_view name) {
     return name.starts_with(field.name) && name.substr(field.name.size()).starts_with('.');

@@ -223,7 +223,7 @@ std::string default_text(const Field& field, const void* defaults) {
   if (field.type->kind == MemberKind::boolean) return "false";
   if (field.type->kind != MemberKind::enumeration && field.type->kind != MemberKind::custom)
     return "";
-  // The zero value of these types can have a meaning, such as "gzip".
+  // An enum's or custom type's zero value can be a real default, such as "gzip".
   const Value zero = encode_value(*field.type, member);
   return zero.is_string() && !zero.as_string().empty() ? spelled(zero) : "";
 }

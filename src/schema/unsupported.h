@@ -21,7 +21,7 @@ std::vector<FieldAtPath> fields_at_any_depth(const Schema& schema);
 // Returns "has no effect" or "isn't supported", and an empty text for a field that works.
 std::string_view support_phrase(Support support);
 
-// Returns the description of a field, followed by what its mark says.
+// Returns a field's description, followed by a remark if it is unsupported or has no effect.
 std::string full_description(const Field& field);
 
 // Returns the message for a configuration that sets a marked field under this name.

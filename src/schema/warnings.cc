@@ -167,7 +167,7 @@ class WarningFinder {
   }
 
   std::string_view file_;         // The caller of find_warnings() owns the name.
-  const Evaluation* evaluation_;  // This and `scope_` are null if no configuration runs.
+  const Evaluation* evaluation_;  // Null, like `scope_`, if no configuration is running.
   const Scope* scope_;
   const bool warns_of_text_;
   syntax::Diagnostics found_;

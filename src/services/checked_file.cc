@@ -11,7 +11,7 @@
 namespace alloy {
 namespace {
 
-// All first lines of a kind have the same length.
+// Returns the checksum line that starts a file. Its length only depends on `kind`.
 std::string checked_line(std::string_view kind, std::string_view content) {
   return fmt::format("{} {:016x}\n", kind, XXH3_64bits(content.data(), content.size()));
 }

@@ -23,7 +23,7 @@ constexpr Duration code_interval = 1min;
 // The interval between log messages while the level keeps changing.
 constexpr Duration said_every = 30s;
 
-// The resident memory that is not a part of a file, as the program's code is.
+// Returns the resident memory that isn't backed by a file, so it excludes the program's code.
 uint64_t anonymous_bytes() {
   int64_t all = 0;
   int64_t resident = 0;

@@ -35,8 +35,7 @@ class MemoryWatch {
   // second.
   bool look();
   void give_back();
-  // Has caches let go of what they don't need, and returns what has been freed since the last time,
-  // if that is much.
+  // Shrinks the caches, and returns memory to the system if much was freed since the last call.
   void return_freed();
 
  private:

@@ -44,7 +44,7 @@ class OwnLogs {
   LogsFanout fanout_;
   Event added_;
   std::deque<Line> waiting_;  // Only used by run().
-  DeliveryPointer delivery_;  // Belongs to the refused batch that is sent again.
+  DeliveryPointer delivery_;  // The acknowledgement of the batch being retried.
   std::shared_ptr<void> listening_;
   Mutex mutex_;
   std::vector<Line> lines_ GUARDED_BY(mutex_);

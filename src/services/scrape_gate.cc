@@ -126,7 +126,7 @@ void ScrapeGate::leave(const Turn& turn) {
   --under_way_;
   if (turn.needs_memory) --new_under_way_;
   admit_waiting();
-  // The window may still be larger than necessary because of slow targets that are gone.
+  // Shrink the limit of parallel scrapes, which may have grown for slow targets that are gone.
   const double usual = window_start * window_min_;
   if (window_ > usual && static_cast<double>(under_way_) < window_ / 2)
     window_ = std::max(usual, window_ * (1 - average_weight / 4));
@@ -148,7 +148,7 @@ bool ScrapeGate::has_many_series() const {
 bool ScrapeGate::must_give_way(const Turn& turn) {
   if (turn.series == 0 || !memory_.is_at_least(MemoryLevel::over) || !has_many_series())
     return false;
-  // Small targets free little, and may be those that report the shortage.
+  // Dropping a small target frees little, and it may be the one that reports the shortage.
   if (2 * turn.series * known_targets_ < series_) return false;
   memory_.note_shortage();
   return true;

@@ -34,12 +34,12 @@ class ScrapeGate {
   struct Turn {
     Duration interval{};
     bool needs_memory = false;     // The target has no series yet.
-    size_t series = 0;             // Set by set_series().
+    size_t series = 0;             // The target's series count; see set_series().
     std::optional<int64_t> place;  // The position in the queue, while waiting.
   };
   enum class Verdict : unsigned char {
     admitted,     // The caller must call leave() after the scrape.
-    overloaded,   // The deadline has passed because the program is behind.
+    overloaded,   // The scrape's deadline has passed because of overload.
     no_memory,    // The deadline has passed, and the scrape lacks memory.
     interrupted,  // The wait was cancelled.
   };

@@ -21,7 +21,7 @@ namespace alloy {
 struct ScrapedTarget {
   uint64_t key = 0;  // Identifies the target within its scraper.
   std::string url;
-  LabelSet labels;  // The labels of its series.
+  LabelSet labels;  // The labels that the target's series get.
   std::string_view health = "unknown";
   std::string last_error;
   WallTime last_scrape{};
@@ -43,7 +43,7 @@ struct TargetAnswer {
   size_t body_bytes = 0;
   std::string body;            // The beginning of the body, as text.
   size_t series_total = 0;     // The series that would be passed on, without native histograms.
-  std::vector<Series> series;  // Only the first of those series.
+  std::vector<Series> series;  // Only the first few series are listed.
   std::string error;           // The reason why nothing would be passed on, or empty.
 };
 
@@ -64,7 +64,7 @@ class ScrapeSource {
  public:
   virtual ~ScrapeSource() = default;
   virtual std::vector<ScrapedTarget> scraped_targets() const = 0;
-  // Returns the number of targets, which is much cheaper.
+  // Returns the number of targets, which is much cheaper than listing them.
   virtual TargetCounts count_targets() const = 0;
   // Returns an empty function for an unknown target. The function may outlive the source.
   virtual FetchTarget fetch_of(uint64_t key) const = 0;

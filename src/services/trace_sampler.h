@@ -33,7 +33,7 @@ class FractionSampler final : public TraceSampler {
   const uint64_t bound_;
 };
 
-// Keeps a number of traces per second.
+// Keeps at most a given number of traces per second.
 class RateSampler final : public TraceSampler {
  public:
   RateSampler(double traces_per_second, Clock& clock);

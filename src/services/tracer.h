@@ -62,8 +62,9 @@ class Tracer {
   };
   struct Settings {
     double sampling_fraction = 0;
-    std::optional<RemoteSampling> remote;  // Replaces the fraction once the server answers.
-    bool sends_context = false;            // Whether traces continue from and to other programs.
+    // If set, overrides the fraction once its server answers.
+    std::optional<RemoteSampling> remote;
+    bool sends_context = false;  // Whether traces continue from and to other programs.
     std::vector<ReceiverPointer<otlp::Batch>> receivers;
   };
 

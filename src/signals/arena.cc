@@ -51,7 +51,7 @@ std::byte* Arena::take(size_t bytes) {
 }
 
 size_t ArenaHeap::round_up(size_t bytes) {
-  bytes = std::max(bytes, sizeof(std::byte*));  // A free piece points to the next one.
+  bytes = std::max(bytes, sizeof(std::byte*));  // A free block holds the free list's pointer.
   if (bytes <= small_units * Arena::unit) return round_to(bytes, Arena::unit);
   return std::bit_ceil(bytes);
 }
@@ -122,7 +122,7 @@ void ArenaHeap::trim() {
   for (const size_t chunk : empty) {
     std::byte* const start = arena_.at(0) + chunk * Arena::chunk_bytes;
     trimmed_.push_back(start + Arena::unit);
-    // A chunk begins one unit into a page, so its first page has the end of another.
+    // A chunk begins one unit into a page, so its first page also holds the previous chunk's end.
     if (page < Arena::chunk_bytes)
       ::madvise(start + page, Arena::chunk_bytes - page, MADV_DONTNEED);
   }

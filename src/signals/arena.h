@@ -41,8 +41,8 @@ class Arena {
   size_t committed_ GUARDED_BY(mutex_) = 0;
 };
 
-// Allocation out of an arena for one owner (not thread-safe): freed pieces are reused for the same
-// size. New pieces follow each other, so what is made together is read from memory together.
+// Allocates from an arena for one owner (not thread-safe). Freed blocks are reused for the same
+// size. New blocks are adjacent, so objects that are created together lie together in memory.
 class ArenaHeap {
  public:
   explicit ArenaHeap(Arena& arena) : arena_(arena) {}
@@ -66,10 +66,11 @@ class ArenaHeap {
   std::byte* next_ = nullptr;
   std::byte* end_ = nullptr;
   std::byte* free_[small_units + 1] = {};                 // Intrusive free lists, by size in units.
-  std::map<size_t, std::vector<std::byte*>> free_large_;  // The key is the size in bytes.
+  std::map<size_t, std::vector<std::byte*>> free_large_;  // Large free blocks, by size in bytes.
   size_t in_use_ = 0;
-  std::vector<uint32_t> pieces_in_chunk_;  // Large pieces are never subtracted.
-  size_t emptied_ = 0;                     // How often a chunk has lost its last piece.
+  // Allocations per chunk; large ones are never subtracted.
+  std::vector<uint32_t> pieces_in_chunk_;
+  size_t emptied_ = 0;  // How often a chunk has become entirely free.
   std::vector<std::byte*> trimmed_;
 };
 

@@ -30,7 +30,7 @@ std::invoke_result_t<Query> ask_once(std::shared_ptr<const void> receiver, Query
   }
   if (const auto found = known->find(key); found != known->end()) return found->second;
   if (!is_stack_nearly_full()) return known->emplace(std::move(key), query()).first->second;
-  // The rest of a very long chain is asked on the fresh stack of another thread.
+  // The stack is nearly full, so the query continues on the fresh stack of another thread.
   auto answer = std::async(std::launch::async, [&query, answers = known] {
     known = answers;
     return query();

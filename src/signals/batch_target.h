@@ -1,6 +1,6 @@
-// The target of a scrape, for receivers that describe where samples are from. It travels beside the
-// batch: components pass batches on by plain calls, so it holds for everything that is called in
-// between, whatever they do with the samples.
+// The target of a scrape, for receivers that describe the origin of samples. It isn't part of the
+// batch: components forward batches by plain calls, so it applies to all nested calls, however they
+// change the samples.
 #pragma once
 
 #include <functional>
@@ -36,7 +36,7 @@ struct BatchFacts {
   // The samples are results of prometheus.aggregate. They needn't have a job or an instance, and a
   // series may have several of them.
   bool is_aggregated = false;
-  bool has_new_rules = false;  // A reload has just changed the rules of that aggregation.
+  bool has_new_rules = false;  // A reload has just changed the aggregation's rules.
   // The batch may have only part of a classic histogram's series, as from a sharded sender.
   bool may_be_partial = false;
   // Returns the time of a pushed series' last sample in an earlier batch, or else INT64_MIN.
@@ -92,8 +92,8 @@ const Series& sent_series(const Series& series);
 // Null if the current batch isn't from a target, or its scrape doesn't pass on metadata.
 const BatchTarget* current_batch_target();
 const BatchFacts& current_batch_facts();
-// Returns the type that the current batch's sender has for a series with this name. It knows that
-// also if it doesn't pass on metadata.
+// Returns the metric type that the current batch's sender knows for this name, even if the sender
+// doesn't pass on metadata.
 FamilyType type_declared_by_target(std::string_view name);
 
 }  // namespace alloy

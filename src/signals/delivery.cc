@@ -80,7 +80,7 @@ void Delivery::learn_admission(const Delivery& other) {
 
 Delivery::Fork::Fork(const Delivery* delivery, const void* fanout, size_t output)
     : Fork(output == 0 ? nullptr : delivery, 0) {
-  // Every fan-out passes here.
+  // Every fan-out runs this, so it is where a refused memory claim stops the batch from going on.
   MemoryClaim::hand_over();
   if (whole_ == nullptr) return;
   const std::array<uint64_t, 3> step = {delivery->way_from(outer_), std::bit_cast<uint64_t>(fanout),
@@ -102,7 +102,7 @@ uint64_t Delivery::way_before_fork() const {
   return way_from(innermost_fork != nullptr ? innermost_fork->outer_ : nullptr);
 }
 
-// Forks of other deliveries don't count: a queue sends its batch again from another call.
+// Ignores the fan-outs of other deliveries, since a queue resends its batch from another call.
 uint64_t Delivery::way_from(const Fork* fork) const {
   while (fork != nullptr && fork->whole_ != &whole()) fork = fork->outer_;
   return fork != nullptr ? fork->way_ : 0;

@@ -30,9 +30,9 @@ struct Refusal {
   StatusCode code = StatusCode::unavailable;
   std::string message;
   std::optional<Duration> retry_after;  // How long the backend asks to wait.
-  bool is_permanent = false;            // The same entries would be refused again.
-  bool is_too_large = false;            // Fewer entries at a time may be taken.
-  bool is_postponed = false;            // A reload was in the way, and no backend was tried.
+  bool is_permanent = false;            // A retry would be refused too.
+  bool is_too_large = false;            // A smaller batch may be accepted.
+  bool is_postponed = false;            // A reload blocked the batch; no backend was tried.
   bool is_counted = false;              // An exporter has counted the entries as lost.
   size_t refused_items = 0;             // If nonzero, only this many items were refused.
 
@@ -44,7 +44,7 @@ struct Refusal {
 enum class Admit : unsigned char {
   within_size,  // A queue at its configured size refuses the entries.
   beyond_size,  // Only disk space limits a queue, since a refusal would stall other outputs.
-  unstored,     // The source has other backends, and needs the answer of this one.
+  unstored,     // The source has other backends, so it needs this backend's answer, not a queue's.
 };
 
 class Delivery : public std::enable_shared_from_this<Delivery> {
@@ -57,7 +57,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   struct Branch {
     uint64_t fanout = 0;
     size_t receiver = 0;
-    uint64_t way = 0;  // The way() by which the batch reached the fan-out.
+    uint64_t way = 0;  // The path by which the batch reached the fan-out.
     bool operator==(const Branch&) const = default;
   };
   struct Settlement {
@@ -65,7 +65,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
     Refusal refusal;                           // Only set if the delivery failed.
     std::vector<Branch> failed_branches = {};  // Failed outputs that may accept a retry.
 
-    // For callbacks that take the outcome alone.
+    // This conversion allows callbacks that take only the outcome.
     operator Outcome() const { return outcome; }
   };
   // Called once, from the thread that lets go last, which may be inside receive(): it only notes
@@ -76,8 +76,8 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   // Returns a delivery for a batch merged from several others, which settles all of theirs with its
   // outcome. Returns null if all are null.
   static DeliveryPointer join(std::vector<DeliveryPointer> deliveries);
-  // Returns a delivery that has the origin() of `parent`, and fails that one with it. After a
-  // failure that may pass, it calls `failed` before the source can know.
+  // Returns a child Delivery with the origin() of `parent`; if it fails, so does `parent`. After a
+  // temporary failure, it calls `failed` before the source learns of it.
   static DeliveryPointer watch(DeliveryPointer parent, std::move_only_function<void()> failed);
 
   explicit Delivery(Settled settled) : settled_(std::move(settled)) {}
@@ -95,21 +95,22 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   void expect_answer() { whole().is_awaited_.store(true, std::memory_order_relaxed); }
   bool is_awaited() const { return whole().is_awaited_.load(std::memory_order_relaxed); }
 
-  // A source calls this if it keeps the entries on disk until they are taken.
+  // A source calls mark_stored() if it keeps the entries on disk until they are accepted.
   void mark_stored() { whole().is_stored_.store(true, std::memory_order_relaxed); }
   bool is_stored() const { return whole().is_stored_.load(std::memory_order_relaxed); }
-  // A fan-out calls this for stored entries. No output may then make the source wait for its
-  // backend.
+  // A fan-out calls this for entries that the source keeps on disk. No output may then make the
+  // source wait for its backend.
   void mark_shared() { whole().is_shared_.store(true, std::memory_order_relaxed); }
   bool is_shared() const { return whole().is_shared_.load(std::memory_order_relaxed); }
   void set_admit(Admit admit) { whole().admit_.store(admit, std::memory_order_relaxed); }
   Admit admit() const { return whole().admit_.load(std::memory_order_relaxed); }
   // A queue that has taken the entries leaves a flag that tells whether its backend is down.
   void note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled);
-  // Tells whether a working backend would get nothing new while another queue refuses the entries.
+  // Tells whether a queue with a working backend took the entries, and would starve if the source
+  // waited for another queue that refuses them.
   bool has_moving_queue() const;
-  // Entries that wait in a component hold up the source's next batch, so the two deliveries share
-  // their queues, and whether the source has asked to exceed the queues' size.
+  // Copies from `other` which queues took its entries, and whether its source asked to exceed their
+  // size. That is needed because entries that wait in a component hold up the source's next batch.
   void learn_admission(const Delivery& other);
 
   // Returns the source's delivery, which stays the same when a refused batch comes again.
@@ -117,15 +118,15 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   // Paths that split at a fan-out may meet again, so a component can get several different batches
   // with one delivery. Only the origin and the path together identify a retried batch.
   uint64_t way() const;
-  // Returns the way up to the fan-out whose output is being called.
+  // Returns the batch's route id (see way()) up to the fan-out whose output is being called.
   uint64_t way_before_fork() const;
-  // Whoever gives a delivery to several outputs keeps a Fork during the call of each. It is
-  // thread-local, so it must not live across a co_await.
+  // A caller that passes a Delivery to several outputs holds a Fork during each output's call. It
+  // is thread-local, so it must not live across a co_await.
   class Fork {
    public:
-    // The output with the number 0 continues the way, so a reload that adds a fork changes none.
+    // Output 0 keeps the batch's route id, so a reload that adds a fan-out changes no ids.
     Fork(const Delivery* delivery, const void* fanout, size_t output);
-    // Resumes the way of a batch that has been kept beyond its call.
+    // Restores the route id (see way()) of a batch that was kept after its call had returned.
     Fork(const Delivery* delivery, uint64_t way);
     ~Fork();
     Fork(const Fork&) = delete;
@@ -143,12 +144,12 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   // delivery that it got. It gives any further one a Fork, or a delivery that holds the original.
   bool is_taken_by(const void* fanout, const void* receiver) const;
   void mark_taken_by(const void* fanout, std::shared_ptr<const void> receiver);
-  // The batch won't come again once all receivers have it, so whatever comes next is another one.
+  // Forgets which receivers took the batch. Once all have it, the next batch must be a new one.
   void forget_takers(const void* fanout);
 
-  // A receiver can take a batch and fail its delivery later. A source that then hands the batch on
-  // again says so before each attempt, with the branches that failed in the last one. Fan-outs then
-  // give each receiver its own delivery, and leave out those that have the batch.
+  // A receiver can accept a batch and report a failure later. A source that then retries calls this
+  // before each attempt, with the outputs that failed in the last one. Fan-outs then give each
+  // receiver its own acknowledgement, and skip those that have the batch.
   void follow_branches(std::vector<Branch> failed_before);
   bool follows_branches() const { return whole().follows_branches_; }
   bool skips(Branch branch) const;

@@ -25,7 +25,7 @@ class IdTable {
   }
   // Adds a number that is not there yet.
   void insert(uint64_t hash, uint32_t id);
-  // Takes out a number that is there.
+  // Removes an id, which must be in the table.
   void erase(uint64_t hash, uint32_t id);
 
   size_t size() const { return size_; }

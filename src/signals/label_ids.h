@@ -1,5 +1,5 @@
-// The label pairs of a series in little room. Each id is a varint, and the pairs that most series
-// have were made early, so their ids are small.
+// Stores the label pairs of a series compactly. Each id is a varint, and the pairs that most series
+// have were created early, so their ids are small.
 #pragma once
 
 #include <cstddef>
@@ -41,7 +41,7 @@ class LabelIds {
     const uint8_t* at_ = nullptr;
   };
 
-  // `at` points to the number of bytes that the ids behind it take.
+  // `at` points to an encoded size in bytes, which is followed by the label ids.
   explicit LabelIds(const uint8_t* at) {
     const uint32_t size = read(at);
     bytes_ = {at, size};

@@ -40,7 +40,7 @@ constexpr char name_tag = 0x0a;
 constexpr char value_tag = 0x12;
 
 Label decode(const char* text) {
-  ++text;  // Tag of the message.
+  ++text;  // Skips the protobuf tag.
   read_varint(text);
   ++text;
   const size_t name_size = read_varint(text);

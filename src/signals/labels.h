@@ -27,7 +27,7 @@ class LabelSet {
   LabelSet() = default;
   // Sorts the labels. Of several with one name, the last one stays.
   explicit LabelSet(std::vector<Label> labels);
-  // From labels that are sorted by name without repetition.
+  // Creates a set from labels that are sorted by name, without duplicates.
   static LabelSet from_sorted(std::span<const Label> labels);
   // Like from_sorted(), but shares the text of the labels that this set has too.
   LabelSet changed_to(std::span<const Label> labels) const;
@@ -42,10 +42,10 @@ class LabelSet {
   bool has(std::string_view name) const { return find(name) != size(); }
   std::vector<Label> labels() const;
 
-  // XXH64 (seed 0) over name 0xff value 0xff of each label: what the cluster distributes targets
-  // by.
+  // Returns XXH64 (seed 0) over name 0xff value 0xff of each label. The cluster distributes targets
+  // by this hash.
   uint64_t hash() const;
-  // {a="1", b="2"} with the names sorted, as diagnostics and debug output print label sets.
+  // Formats the labels as {a="1", b="2"}, sorted by name, for diagnostics and debug output.
   std::string describe() const;
 
   friend bool operator==(const LabelSet& left, const LabelSet& right);

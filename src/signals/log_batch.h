@@ -24,13 +24,13 @@ struct LogEntry {
   std::span<const Label> parsed;
 };
 
-// Borrowed from the sender for the length of the call: lines, labels, and the memory of all spans.
-// Who keeps entries copies their text and acquires their series. Lines of a batch usually lie in
-// one chunk of the sender's memory. Entries are in the order in which they were read.
+// Lines, labels and all spans are borrowed from the sender during the call. A receiver that keeps
+// entries must copy their text and acquire their series. The lines usually lie in one chunk of the
+// sender's memory. Entries are in the order in which they were read.
 struct LogBatch {
   std::span<const LogEntry> entries;
-  // A component that keeps entries also keeps this until they are durable. Null if no source waits
-  // for it.
+  // The batch's acknowledgement, which a component holds until the entries it keeps are durable. It
+  // is null if no source waits for it.
   DeliveryPointer delivery;
   int64_t read_at_ns = 0;  // When the source read the entries; 0 if unknown.
   // The source has stored the entries for certain destinations, which it checks before each

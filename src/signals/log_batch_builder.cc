@@ -8,7 +8,7 @@ namespace alloy {
 namespace {
 
 constexpr size_t block_bytes_min = 4096;
-// A builder that once had a huge batch doesn't keep all of that for the small ones behind it.
+// Limits the memory that a builder keeps for reuse after a huge batch.
 constexpr size_t blocks_kept_max = 8;
 
 }  // namespace

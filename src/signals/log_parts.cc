@@ -16,7 +16,7 @@ size_t part_bytes_max(const LogBatch& batch) {
   constexpr size_t usual = 4 << 20;
   const uint64_t limit = otlp::RequestBudget::memory_limit();
   const size_t bytes = limit == 0 ? usual : std::clamp<size_t>(limit / 256, least, usual);
-  // A file would repeat a partly taken batch after a stop, so its usual batches stay whole.
+  // A file source would resend a partly accepted batch after a stop, so its parts may be larger.
   constexpr size_t stored_factor = 8;
   return batch.delivery != nullptr && batch.delivery->is_stored() ? stored_factor * bytes : bytes;
 }

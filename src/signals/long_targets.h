@@ -17,7 +17,7 @@ namespace alloy {
 inline constexpr std::string_view too_many_long_targets =
     "what the targets get beyond 4 KiB each takes more than 128 MiB or half the memory limit";
 
-// Takes a LabelSet or a list of labels.
+// Returns the total size of the names and values in a LabelSet or a list of labels.
 size_t bytes_of_labels(const auto& labels) {
   size_t bytes = 0;
   for (size_t i = 0; i < labels.size(); ++i)
@@ -25,8 +25,8 @@ size_t bytes_of_labels(const auto& labels) {
   return bytes;
 }
 
-// Adds a target to `long_bytes`, the count of its list, and tells whether it may be kept. One that
-// is made of a single other target only pays for what it has beyond that one's `former_bytes`.
+// Adds a target's excess size to its list's total `long_bytes`, and tells whether it may be kept. A
+// target derived from one other target is only charged for its growth beyond `former_bytes`.
 inline bool admit_target(size_t& long_bytes, size_t bytes, size_t former_bytes = 0) {
   constexpr size_t usual_bytes_max = 4 << 10;
   constexpr size_t long_bytes_max = 128 << 20;

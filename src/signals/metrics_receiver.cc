@@ -10,8 +10,8 @@
 namespace alloy {
 namespace {
 
-// Grafana Alloy gives each receiver numbers of its own for the same series, and says how many it
-// keeps. Here a series is the same object for everybody.
+// Grafana Alloy reports the size of each receiver's table of series ids. We have no such tables, so
+// these metrics are 0.
 void collect_mappings(MetricFamilies& out) {
   using enum MetricType;
   const auto add = [&out](const char* name, const char* help, MetricType type) {

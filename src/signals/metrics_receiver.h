@@ -29,8 +29,8 @@ class CountTolerance {
   ~CountTolerance() = default;
 };
 
-// A fan-out that counts what went through. It hands on empty batches, too: as in Grafana Alloy, who
-// looks at prometheus.echo sees each request.
+// A fan-out that counts the samples it forwards. Like Grafana Alloy, it also forwards empty
+// batches, so that prometheus.echo shows every request.
 class MetricsFanout : public Fanout<MetricBatch> {
  public:
   // Registers prometheus_fanout_latency and prometheus_forwarded_samples_total.

@@ -12,7 +12,7 @@ Result<> pass_part(const DeliveryPointer& whole, PartName name,
   const void* const mark = name.number < marks.size() ? &marks[name.number] : nullptr;
   if (mark != nullptr && whole->is_taken_by(name.receiver, mark)) return {};
   {
-    // Parts count down from SIZE_MAX, because the receiver may be a fan-out that counts up from 0.
+    // Parts are numbered down from SIZE_MAX, to not collide with a fan-out's branches (0, 1, ...).
     const Delivery::Fork fork(whole.get(), name.receiver, SIZE_MAX - name.number);
     TRY(send());
   }

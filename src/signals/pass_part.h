@@ -1,6 +1,5 @@
-// Passes a batch on in several parts. Each part has a way of its own, and the delivery remembers
-// which parts were taken. So a batch that comes again because a later part was refused doesn't
-// repeat the earlier ones.
+// Forwards a batch in several parts. Its acknowledgement records which parts were accepted, so a
+// retry after a later part was refused doesn't repeat the earlier ones.
 #pragma once
 
 #include <functional>
@@ -10,19 +9,19 @@
 namespace alloy {
 
 struct PartName {
-  // Parts with higher numbers aren't remembered.
+  // Parts of a batch with higher numbers aren't tracked.
   static constexpr size_t numbers_max = 32 << 10;
 
   const void* receiver = nullptr;
   size_t number = 0;
 };
 
-// Calls `send`, unless the part has been taken.
+// Calls `send`, unless this part of the batch was accepted in an earlier attempt.
 Result<> pass_part(const DeliveryPointer& whole, PartName name,
                    const std::function<Result<>()>& send);
 
-// Once a part has been taken, this lets the queues take the rest beyond their size. A batch that is
-// only partly taken would be repeated by its client, or after a reload or a stop.
+// Once part of a batch is accepted, this lets queues take the rest even beyond their size limit. A
+// partly accepted batch would be repeated by its client, or after a reload or a stop.
 class RestOfBatch {
  public:
   explicit RestOfBatch(Delivery* whole)

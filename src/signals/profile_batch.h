@@ -17,7 +17,7 @@ namespace alloy {
 // A profile as it was pushed or scraped: pprof, usually compressed. Components that pass it on
 // never look inside.
 struct RawProfile {
-  std::string_view id;  // Given by the sender; may be empty.
+  std::string_view id;  // The sender's id for the profile; may be empty.
   std::string_view encoded;
 };
 
@@ -29,7 +29,7 @@ struct IngestDetails {
   std::string content_type;
 };
 
-// Borrowed from the sender for the length of the call.
+// A batch of profiles. Its data is borrowed from the sender for the length of the call.
 struct ProfileBatch {
   std::span<const Label> labels;  // The series' labels, sorted by name.
   std::span<const RawProfile> profiles;

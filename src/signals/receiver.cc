@@ -5,9 +5,9 @@
 namespace alloy {
 namespace {
 
-// Holds are rare and short. Polling spares each batch the check for someone to wake.
+// Reloads pause a receiver rarely and briefly. Polling saves each batch a check for waiters.
 constexpr std::chrono::microseconds door_poll_interval{100};
-// A reload ends its hold sooner, unless a single update is slow.
+// A reload pauses a receiver for less than this, unless a single update is slow.
 constexpr std::chrono::seconds door_wait_max{1};
 
 thread_local size_t doors_held_by_thread = 0;

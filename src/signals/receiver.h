@@ -28,8 +28,8 @@ class ReceiverDoor {
   // Makes other threads wait until release(). Returns when those that were inside have left, or
   // false at the deadline.
   bool hold(std::chrono::steady_clock::time_point deadline);
-  // The thread that has called hold() calls this. Returns false if a waiting thread has run out of
-  // time and ended the hold before.
+  // Ends the pause begun by this thread's hold(). Returns false if a waiting thread has timed out
+  // and ended the pause already.
   bool release();
 
  private:
@@ -41,7 +41,7 @@ class ReceiverDoor {
   static constexpr unsigned char held = 2;
 
   static bool is_holding_thread();
-  // Waits for release(). After one second, it ends the hold for all callers.
+  // Blocks until release() is called. After one second, it ends the pause for all waiting threads.
   void wait_for_release();
 
   std::atomic<unsigned char> marks_ = 0;
@@ -71,7 +71,7 @@ class Receiver {
   // Returns the text that the API shows, such as "loki.relabel.r.receiver". Empty means
   // capsule("<type>").
   virtual std::string capsule_display() const { return {}; }
-  // A receiver that only stands for another one returns the door of that one.
+  // A receiver that is only a proxy returns the ReceiverDoor of the receiver behind it.
   virtual ReceiverDoor* door() { return nullptr; }
 };
 
@@ -99,7 +99,7 @@ class Fanout {
  private:
   struct Output {
     ReceiverPointer<Batch> receiver;
-    size_t number = 0;  // Part of a batch's way(); stays when other receivers change.
+    size_t number = 0;  // The output's id in Delivery::way(); stable across reloads.
   };
   using Receivers = std::shared_ptr<const std::vector<Output>>;
 
@@ -118,7 +118,7 @@ class Fanout {
 template <class Batch>
 class ExportedReceiver : public Receiver<Batch> {
  public:
-  // `name` is "loki.relabel.r.receiver".
+  // `name` is the receiver's full reference, such as "loki.relabel.r.receiver".
   explicit ExportedReceiver(std::string name) : name_(std::move(name)) {}
 
   Result<> receive(const Batch& batch) final;
@@ -196,8 +196,8 @@ Result<> Fanout<Batch>::pass(const Batch& batch) {
   if (may_ask_for_more && delivery->is_stored()) delivery->mark_shared();
   Result<> taken = offer(batch, receivers, delivery);
   if (taken || !may_ask_for_more || taken.error().kind() != ErrorKind::full) return taken;
-  // The source would hold back all later batches, although other receivers can take them, and a
-  // client would repeat this one to them. So they wait at the receiver that is full instead.
+  // A refusal would make the source hold back later batches from the other receivers, or a client
+  // repeat this one to them. So the full receiver takes the batch beyond its size limit.
   for (const Output& output : *receivers) {
     if (!delivery->is_taken_by(this, output.receiver.get())) continue;
     delivery->set_admit(Admit::beyond_size);
@@ -241,7 +241,7 @@ Result<> ExportedReceiver<Batch>::receive(const Batch& batch) {
         return fail(name_ + " has exited", ErrorKind::stopped);
       if (marks == 0 || ReceiverDoor::is_holding_thread()) return take(batch);
     }
-    // The source of a stored batch has checked its destinations, and must do so again after the
+    // The source of a batch from disk has checked its destinations, and must recheck them after the
     // reload.
     if constexpr (requires { batch.is_stored; }) {
       if (batch.is_stored) return std::unexpected(Error::postponed(name_ + " is being changed"));

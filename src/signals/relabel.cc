@@ -18,7 +18,7 @@ namespace alloy {
 
 namespace {
 
-// Each rule can double a label. No backend takes one of this size.
+// Labels are limited since each rule can double their size. No backend accepts one this large.
 constexpr size_t label_bytes_max = 16 << 20;
 // Written labels stay in memory until the last rule is done, so all rules share this limit.
 constexpr size_t written_bytes_max = 256 << 20;
@@ -30,7 +30,7 @@ bool has_reference(std::string_view text) { return text.contains('$'); }
 
 bool is_utf8_label_name(std::string_view name) { return !name.empty() && is_utf8(name); }
 
-// A label name of the old rules in which references to groups may stand anywhere.
+// Tells whether the text is a legacy label name, in which references such as $1 may occur anywhere.
 bool is_legacy_template(std::string_view text) {
   bool at_start = true;
   if (text.empty()) return false;
@@ -160,7 +160,7 @@ RelabelRules::~RelabelRules() = default;
 
 namespace {
 
-// Returns the most that `labelmap` can add, which doubles the number of labels as well as names.
+// Returns the most bytes that `labelmap` can add; it may double the labels and lengthen names.
 size_t mapped_bytes(const RelabelRule& rule, const LabelBuilder& labels) {
   const auto copies = static_cast<size_t>(std::ranges::count(rule.replacement, '$'));
   size_t bytes = 0;

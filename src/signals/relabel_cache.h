@@ -38,9 +38,9 @@ class RelabelCache {
   RelabelCache(const RelabelCache&) = delete;
   RelabelCache& operator=(const RelabelCache&) = delete;
 
-  // Gives up everything and goes on with other rules; labels in `extra` (sorted) are added to each
-  // series that lacks them before the rules run (external labels).
-  // Series that the rules leave without any label are dropped or not.
+  // Clears the cache and switches to new rules. The sorted external labels in `extra` are added to
+  // each series that lacks them before the rules run. `unlabelled` decides whether series that end
+  // up without labels are dropped.
   enum class Unlabelled : unsigned char { dropped, kept };
   void reset(RelabelRulesPointer rules, LabelSet extra = {},
              Unlabelled unlabelled = Unlabelled::dropped);

@@ -29,7 +29,7 @@ struct alignas(64) SeriesStore::Shard {
     return buckets[hash & (buckets.size() - 1)];
   }
 
-  mutable Mutex mutex;  // Also guards `next_` in its series.
+  mutable Mutex mutex;  // Also guards `next_` in the shard's series.
   // The number of buckets is a power of two.
   std::vector<SeriesNumber> buckets GUARDED_BY(mutex) = std::vector<SeriesNumber>(16);
   size_t size GUARDED_BY(mutex) = 0;
@@ -117,7 +117,7 @@ void SeriesStore::destroy(Series& series) {
   const MemoryClaim::Shield shield;  // Destructors call this, so it must not throw.
   for (const LabelId label : series.labels()) pool_.release(label);
   const MutexLock lock(heap_mutex_);
-  // A slot whose generations are used up stays empty, or uids would come again.
+  // A slot whose generation counter is exhausted isn't reused, or series uids would repeat.
   if (series.generation_ < UINT32_MAX) free_slots_.push_back({series.slot_, series.generation_});
   heap_.free(reinterpret_cast<std::byte*>(&series), bytes_of(series.labels().bytes().size()));
 }

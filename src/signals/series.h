@@ -27,11 +27,11 @@ class SeriesStore;
 using SeriesNumber = uint32_t;
 inline constexpr SeriesNumber no_series = 0;
 
-// Takes 17 bytes, and two or three more per label.
+// An interned label set. It takes 17 bytes, and two or three more per label.
 class Series {
  public:
   uint64_t uid() const { return uint64_t{generation_} << 32 | slot_; }
-  // Below SeriesStore::slots(); belongs to another series once this one is gone.
+  // Returns an index below SeriesStore::slots(), which is reused once this series is gone.
   uint32_t slot() const { return slot_; }
   // Counts the series that have had the slot, this one included. It is never 0.
   uint32_t generation() const { return generation_; }
@@ -52,7 +52,7 @@ class Series {
   uint8_t labels_[4];  // The label ids, which extend past the end of the struct.
 };
 
-// A counted reference. Bulk holders count by hand with acquire() and release() instead.
+// A counted reference to a series. Holders of many series use acquire() and release() instead.
 class SeriesRef {
  public:
   SeriesRef() = default;
@@ -126,7 +126,7 @@ class SeriesStore {
   uint32_t slots() const { return slots_.load(std::memory_order_relaxed); }
   // Bytes that series, pairs and their tables take.
   size_t bytes() const;
-  // Returns the memory of series that are gone to the system, as far as it lies together.
+  // Releases the memory of deleted series to the system, where it forms contiguous free ranges.
   void trim();
   size_t trimmed_bytes() const;
 

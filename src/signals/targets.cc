@@ -1,4 +1,4 @@
-// Targets on their way through the configuration.
+// Implements targets as values of the configuration language.
 #include "signals/targets.h"
 
 #include <deque>
@@ -105,7 +105,7 @@ class RecentLists {
   static constexpr size_t size_min = 64;
   static constexpr size_t lists_max = 16;
 
-  // Returns how many of the targets no list has.
+  // Replaces targets by equal ones from known lists. Returns how many were in no list.
   size_t share(std::vector<Target>& targets) {
     MutexLock lock(mutex_);
     const auto lists = lists_;

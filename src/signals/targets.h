@@ -30,8 +30,8 @@ class Targets final : public Array {
       : targets_(std::move(targets)), origins_(std::move(origins)) {}
 
   const std::vector<Target>& targets() const { return targets_; }
-  // Returns the patterns whose matches are here in full. Joining lists keeps them. A list that is
-  // made in any other way has none, since its maker may leave out the next match.
+  // Returns the file patterns whose matches are all in this list. Concatenation keeps them; other
+  // derived lists have none, since they might filter out a future match.
   const Origins& origins() const { return origins_; }
 
   size_t size() const override { return targets_.size(); }

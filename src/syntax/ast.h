@@ -143,7 +143,7 @@ struct ConditionalExpression : Expression {
 // {for key_name, value_name in collection : key => value if condition}
 struct LoopExpression : Expression {
   static constexpr auto node_kind = ExpressionKind::loop;
-  Identifier key_name = {};  // Empty if there is only one name.
+  Identifier key_name = {};  // Empty if the loop has only one variable.
   Identifier value_name = {};
   const Expression* collection = nullptr;
   const Expression* key = nullptr;  // Null if the loop makes a list.
@@ -178,7 +178,7 @@ struct AttributeStatement : Statement {
 // A block statement: name "label" { body }
 struct BlockStatement : Statement {
   static constexpr auto node_kind = StatementKind::block;
-  std::string_view name;    // All parts, joined by dots.
+  std::string_view name;    // The full dotted name, such as "loki.write".
   std::string_view label;   // The label without quotes; empty if there is none.
   Position label_position;  // The position of the opening quote; invalid if there is no label.
   Position left_curly;      // The closing brace is at `end`.
@@ -197,7 +197,7 @@ struct Comment {
   std::string_view text;
 };
 
-// Comments that nothing stands between, not even an empty line.
+// A group of adjacent comments, without even an empty line between them.
 using CommentGroup = std::span<const Comment>;
 
 // A parsed text. It can't be moved or copied; see parse_file.
@@ -238,7 +238,7 @@ const T* as(const Node& node) {
 // loop.
 std::vector<const BinaryExpression*> chain_of(const BinaryExpression& last);
 
-// Calls visitor with the node as what it is.
+// Calls `visitor` with the node cast to its concrete type.
 template <class Visitor>
 decltype(auto) visit(const Expression& node, Visitor&& visitor) {
   switch (node.kind) {

@@ -50,7 +50,7 @@ class Diagnostics {
   void add_warning(Range range, std::string message) {
     add({Severity::warning, std::move(range), std::move(message)});
   }
-  // Afterwards, it keeps at most `most` of each severity, unless it had more before.
+  // Merges in `other`, keeping at most `most` diagnostics per severity unless it already had more.
   void merge(Diagnostics other, size_t most = kept_max);
 
   bool empty() const { return list_.empty(); }
@@ -79,7 +79,7 @@ class Diagnostics {
   size_t left_out_ = 0;
 };
 
-// A value, or the errors that stand in its way.
+// Holds either a value or the errors that prevented it.
 template <class T>
 using Diagnosed = std::expected<T, Diagnostics>;
 

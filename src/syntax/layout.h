@@ -46,7 +46,7 @@ class Layout {
   };
   struct Line {
     uint32_t first_cell;  // The line's cells end at the next line's first cell.
-    uint32_t text;        // The offset of its text in pending_.
+    uint32_t text;        // The offset of the line's text in pending_.
     bool keeps_trailing_blanks;
   };
 
@@ -62,7 +62,8 @@ class Layout {
 
   size_t blanks_left_ = 8 << 20;
   std::string out_;
-  // The lines whose columns may still grow: texts without tabs and line ends, cells, and lines.
+  // These three members hold the lines whose columns may still grow; the text has no tabs or
+  // newlines.
   std::string pending_;
   std::vector<Cell> cells_;
   std::vector<Line> lines_{{0, 0, false}};

@@ -6,8 +6,8 @@
 
 namespace alloy::syntax {
 
-// `word` is the position of an `if` where an expression begins. `bytes_read` grows by the part of
-// the text that the answer needs, which is all the rest behind a bracket that isn't closed.
+// Tells whether the `if` at `word` begins a conditional expression. Adds the bytes scanned to
+// `bytes_read`; after an unclosed bracket, that is all the rest of the text.
 bool begins_conditional(const Source& source, Position word, uint64_t& bytes_read);
 // `word` is the position of a `for` behind an opening bracket.
 bool begins_loop(const Source& source, Position word);

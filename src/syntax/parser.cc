@@ -153,7 +153,7 @@ void Parser::report(std::string message, std::string_view note) {
   diagnostics_.add(std::move(diagnostic));
 }
 
-// Reports and ends the text here: what is deeper is not looked at.
+// Reports too deep nesting, and stops parsing.
 void Parser::stop_as_too_deep() {
   if (!is_stopped_) stop(fmt::format("nested more than {} levels deep", nesting_max));
 }
@@ -266,7 +266,7 @@ void Parser::parse_label(StatementName& name) {
   next();
 }
 
-// The place so many bytes further in the text.
+// Returns the position `bytes` bytes after `start`.
 Position Parser::behind(Position start, uint32_t bytes) const {
   Position place = start;
   for (const char c : std::string_view(file_.source()->text).substr(start.offset, bytes)) {
@@ -363,7 +363,7 @@ Diagnosed<FilePointer> parse(SourcePointer source, Parse parse_root) {
     return attempt();
   }();
   if (parsed) return *std::move(parsed);
-  MemoryCeiling::require(bytes_max);  // A lower ceiling around this one gives its own error.
+  MemoryCeiling::require(bytes_max);  // A lower enclosing memory limit reports its own error.
   Diagnostics refusal;
   refusal.add_error({source->name, {}, {}}, "parsing: " + parsed.error().message());
   return std::unexpected(std::move(refusal));
@@ -384,7 +384,7 @@ Diagnosed<FilePointer> parse_printed(const File& original, std::string text) {
                     [](Parser& parser) { parser.parse_file(); });
 }
 
-// The whole file has already fitted below the ceiling.
+// No memory limit is needed, since the whole file has already been parsed within it.
 Diagnosed<FilePointer> parse_block(SourcePointer source, Span span) {
   return build_tree(std::move(source), [](Parser& parser) { parser.parse_file(); }, span);
 }

@@ -25,7 +25,7 @@ Diagnosed<FilePointer> parse_printed(const File& original, std::string text);
 // Parses statements as they would stand inside of a block.
 Diagnosed<FilePointer> parse_body(SourcePointer source);
 
-// Parses a single expression: File::expression() of the result.
+// Parses a single expression, which the result's File::expression() returns.
 Diagnosed<FilePointer> parse_expression(SourcePointer source);
 
 }  // namespace alloy::syntax

@@ -29,7 +29,7 @@ class Parser {
   void parse_single_expression();
 
  private:
-  // The start of a statement: what its name could be for a block. A block label is without quotes.
+  // The name that begins a statement, with its label (without quotes) if it may be a block.
   struct StatementName {
     std::string_view name;
     size_t parts = 0;

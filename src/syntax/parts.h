@@ -1,4 +1,4 @@
-// The expressions directly below one, for walks that treat all kinds alike.
+// Lists an expression's direct subexpressions, for traversals that treat all kinds alike.
 #pragma once
 
 #include <vector>
@@ -7,8 +7,8 @@
 
 namespace alloy::syntax {
 
-// In the order of the text. A chain of operators gives all of its operands, so that a walk doesn't
-// go as deep as the chain is long.
+// Returns the subexpressions in source order. A chain of operators yields all its operands at once,
+// so that a long chain causes no deep recursion.
 std::vector<const Expression*> parts_of(const Expression& expression);
 
 }  // namespace alloy::syntax

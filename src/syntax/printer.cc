@@ -13,7 +13,7 @@ namespace alloy::syntax {
 
 namespace {
 
-// Comments within statements find their place in two or three rounds.
+// Printing is repeated until comments stop moving, which takes two or three rounds.
 constexpr int rounds_max = 10;
 
 template <class Node>
@@ -213,7 +213,7 @@ class Printer {
     token(node.end, is_object ? TokenKind::right_curly : TokenKind::right_bracket);
   }
 
-  // Elements that start a line are indented, and their columns are their own.
+  // Array elements that start a line are indented, and aligned apart from the surrounding lines.
   void print(const ArrayExpression& node) {
     token(node.start, TokenKind::left_bracket);
     uint32_t line = node.start.line;
@@ -241,7 +241,7 @@ class Printer {
     token(node.end, TokenKind::right_bracket);
   }
 
-  // Values of fields that start consecutive lines are aligned, until one of several lines.
+  // The values of fields on consecutive lines are aligned; a multi-line field ends the alignment.
   void print(const ObjectExpression& node) {
     token(node.start, TokenKind::left_curly);
     writer_.space(Space::indent);
@@ -333,7 +333,7 @@ class Printer {
     writer_.literal(TokenKind::string, with_quotes(name));
   }
 
-  // Extends a text inside quotes in the source to include them.
+  // Widens a view into the source text to include the quotes around it.
   static std::string_view with_quotes(std::string_view inside) {
     return {inside.data() - 1, inside.size() + 2};
   }
@@ -362,7 +362,7 @@ FilePointer print_with_estimated_places(const File& file) {
   return *std::move(printed);
 }
 
-// Prints again and again until nothing moves any more; null if that doesn't come to an end.
+// Formats the file repeatedly until the text stops changing. Returns null if it never does.
 FilePointer print_until_stable(const File& file, FilePointer (*print_once)(const File&)) {
   FilePointer printed = print_once(file);
   for (int round = 0; round < rounds_max; ++round) {

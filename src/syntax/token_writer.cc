@@ -56,7 +56,7 @@ void TokenWriter::write(TokenKind kind, std::string_view text) {
 
 void TokenWriter::dotted_name(std::string_view name) {
   if (places_ == Places::exact) {
-    // Comments may stand between the parts.
+    // Each part of the name is written separately, since comments may stand between them.
     for (size_t dot; (dot = name.find('.')) != std::string_view::npos;
          name.remove_prefix(dot + 1)) {
       identifier(name.substr(0, dot));
@@ -111,7 +111,7 @@ void TokenWriter::write_comments(Place next, bool at_end) {
   if (wants_line_end && lines_ == first_line) may_have_moved_comments_ = true;
 }
 
-// Compares what is estimated with what the source has around the comments before `next`.
+// Checks the estimated positions of the comments before `next` against the source text.
 void TokenWriter::check_places(Place next) {
   const Comment& first = comments_.front().front();
   const std::string_view before = source_.substr(0, first.position.offset);
@@ -143,8 +143,8 @@ void TokenWriter::separate_from_comment(const Comment& comment, Place next) {
   if (line > last_line_) write_space(Space::new_run, limited_lines(last_line_, line));
 }
 
-// Spaces that indent the following text also apply to a comment on its own line. The first of the
-// others is replaced by the comment's own line end.
+// Pending indentation also applies to a comment on its own line. The first pending whitespace that
+// isn't indentation is replaced by the comment's own line end.
 void TokenWriter::release_indentation() {
   const size_t other = spaces_.find_first_not_of(
       std::string{static_cast<char>(Space::indent), static_cast<char>(Space::unindent)});

@@ -16,10 +16,10 @@ namespace alloy::syntax {
 enum class Space : char {
   nothing,
   blank,
-  align,           // Aligned with the same place in neighbouring lines.
+  align,           // Aligns the next token with those in neighbouring lines.
   comment_column,  // Aligns trailing comments in neighbouring lines.
   new_line,
-  new_run,  // A new line, before which alignment ends.
+  new_run,  // A line break that also ends column alignment.
   indent,
   unindent,
 };
@@ -37,7 +37,7 @@ enum class Places : bool {
 class TokenWriter {
  public:
   TokenWriter(const File& file, Places places);
-  // Writes without comments.
+  // Creates a writer that emits no comments.
   TokenWriter() = default;
 
   // The next token's place in the source.
@@ -57,7 +57,7 @@ class TokenWriter {
     return comment_is_before({position.offset, position.line});
   }
 
-  // Tells whether a comment may have moved between other tokens, or to another distance.
+  // Tells whether printing may have moved a comment to other tokens, or changed its spacing.
   bool may_have_moved_comments() const { return may_have_moved_comments_; }
 
   // Returns the number of finished lines.

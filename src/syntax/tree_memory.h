@@ -10,7 +10,7 @@ namespace alloy::syntax {
 // Returns the memory for the arenas of trees. Large chunks use huge pages.
 std::pmr::memory_resource& tree_memory();
 
-// Says that all of the memory is about to be written.
+// Hints that this whole memory range is about to be written.
 void expect_to_be_written(void* memory, size_t bytes);
 
 }  // namespace alloy::syntax

@@ -7,7 +7,7 @@
 
 namespace alloy {
 
-// An empty part stands around each byte. A negative `count_max` is no limit.
+// An empty `part` matches before and after each byte. A negative `count_max` means no limit.
 inline size_t count_matches(std::string_view text, std::string_view part, int64_t count_max = -1) {
   size_t count = part.empty() ? text.size() + 1 : 0;
   for (size_t at = 0; !part.empty() && (at = text.find(part, at)) != std::string_view::npos;

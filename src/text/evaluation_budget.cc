@@ -10,7 +10,8 @@
 namespace alloy {
 namespace {
 
-// Values are compared, shown and freed recursively. Deep JSON fits into a deep expression.
+// Depth is limited since values are compared, shown and freed recursively. The limit leaves room
+// for deep JSON inside a deep expression.
 constexpr uint64_t value_depth_max = 2000;
 // The values that a text of JSON or YAML becomes are many times larger than the text.
 constexpr uint64_t bytes_per_input_byte = 32;

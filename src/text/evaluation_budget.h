@@ -20,7 +20,7 @@ class Clock;
 
 struct EvaluationLimits {
   uint64_t steps = 20'000'000;
-  uint64_t bytes = uint64_t{512} << 20;  // For all values that exist at one time.
+  uint64_t bytes = uint64_t{512} << 20;  // Limits all values that exist at one time.
 };
 
 // Once a limit is passed the budget stays spent, and every charge returns false. So code may go on
@@ -38,7 +38,8 @@ class EvaluationBudget {
 
   // Raises the limits in proportion to an input, so that its size alone never spends the budget.
   void allow_for_input(uint64_t bytes);
-  // Also ends work that steps measure badly. The clock must outlive the budget.
+  // Adds a time limit, for work that counting steps underestimates. The clock must outlive the
+  // budget.
   void limit_time(Clock& clock, Duration time);
 
   bool take_steps(uint64_t steps) {
@@ -60,7 +61,7 @@ class EvaluationBudget {
     return take_steps(0);
   }
 
-  // Spends the budget, and returns false.
+  // Marks the budget as exhausted, and returns false.
   bool refuse(std::string reason);
 
   uint64_t steps() const { return steps_; }
@@ -106,7 +107,7 @@ class ThreadBudget {
   ThreadBudget(const ThreadBudget&) = delete;
   ThreadBudget& operator=(const ThreadBudget&) = delete;
 
-  // Returns null in running pipelines.
+  // Returns the thread's budget, or null if it has none, as in running pipelines.
   static EvaluationBudget* current() { return current_; }
 
  private:

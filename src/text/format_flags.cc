@@ -233,7 +233,7 @@ void append_character(std::string& out, const FormatFlags& flags, uint64_t code_
 void append_quoted_character(std::string& out, const FormatFlags& flags, uint64_t code_point) {
   std::string text;
   append_utf8(text, valid_code_point(code_point));
-  // A character in single quotes escapes them instead of the double ones.
+  // In a character literal, single quotes are escaped and double quotes aren't.
   std::string quoted = flags.plus ? quote_to_ascii(text) : quote(text);
   if (text == "'") quoted = "\"\\'\"";
   if (text == "\"") quoted = "\"\"\"";

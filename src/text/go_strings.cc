@@ -37,7 +37,7 @@ char32_t last_code_point(std::string_view text, size_t& size) {
   while (size < 4 && size < text.size() && (text[text.size() - size] & 0xc0) == 0x80) ++size;
   std::string_view rest = text.substr(text.size() - size);
   const char32_t code = next_code_point(rest);
-  if (!rest.empty()) {  // Not one code point: the last byte stands alone.
+  if (!rest.empty()) {  // The end is invalid UTF-8, so only one byte is taken.
     size = 1;
     return 0xfffd;
   }

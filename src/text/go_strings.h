@@ -27,8 +27,8 @@ std::string replace_text(std::string_view text, std::string_view old, std::strin
 std::vector<std::string_view> split_text(std::string_view text, std::string_view separator,
                                          int64_t count);
 
-// Works like path.Clean: returns the shortest path that means the same, without ".", "..", and
-// slashes that say nothing.
+// Works like Go's path.Clean: returns the shortest equivalent path, without ".", ".." and redundant
+// slashes.
 std::string shortest_path(std::string_view path);
 
 }  // namespace alloy

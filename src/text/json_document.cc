@@ -36,7 +36,7 @@ struct JsonNode::State {
   simdjson::dom::parser parser;
   element root;
   mutable std::string problem;                         // The first wrong type that was met.
-  mutable std::atomic<uint64_t> searched_members = 0;  // Only counted for wide objects.
+  mutable std::atomic<uint64_t> searched_members = 0;  // Only counts in objects with many members.
 };
 
 namespace {
@@ -97,7 +97,7 @@ std::string with_usual_numbers(std::string_view text) {
       continue;
     }
     const std::string_view number = number_at(text.substr(i));
-    // No repair helps here, and each further digit would be read with all that follow it.
+    // A malformed number can't be repaired, and rescanning it from each digit would be quadratic.
     if (number.empty() && ascii::is_digit(text[i])) return std::string(text);
     i += std::max<size_t>(number.size(), 1);
     const bool is_whole = number.find_first_of(".eE") == std::string_view::npos;
@@ -260,7 +260,7 @@ size_t count_json_values(std::string_view text) {
   return count;
 }
 
-// Two bytes of a text are a value, of which its reader makes a node and more.
+// The memory that readers need per JSON value, which may be as short as two bytes of text.
 constexpr uint64_t value_bytes = 128;
 
 Result<> check_memory_for(std::string_view text) {
@@ -284,7 +284,7 @@ int64_t untouched_bytes_for(std::string_view text) {
   constexpr size_t long_text_bytes = 64 << 10;
   if (text.size() < long_text_bytes) return 0;
   const size_t allocated = 12 * text.size();
-  // Nested objects have no commas, so their marks count too.
+  // Nested objects have no commas, so each "{" and ":" is charged too.
   constexpr size_t mark_bytes = 24;
   const size_t marks = std::ranges::count(text, '{') + std::ranges::count(text, ':');
   const size_t touched = count_json_values(text) * value_bytes + marks * mark_bytes;
@@ -304,8 +304,8 @@ Result<JsonDocument> JsonDocument::parse(std::string_view text) {
     MemoryCeiling::count(-state->untouched_bytes);
   }
   const auto parse = [&](std::string_view json) {
-    // The library takes a failed allocation for a mistake, and uses only a part of what it
-    // allocates.
+    // simdjson treats a failed allocation as a bug, and only uses part of what it allocates, so it
+    // is exempt from the memory claim.
     const MemoryClaim::Shield shield;
     const simdjson::padded_string padded(json);
     if (padded.size() != json.size()) return simdjson::MEMALLOC;

@@ -33,8 +33,8 @@ class JsonNode {
   bool is_array() const;
   bool is_text() const;
 
-  // The member of an object, its name in any letter case: senders differ there, and Grafana Alloy's
-  // decoder takes them all. Where a name repeats, the last. Nothing where this is nothing.
+  // Returns an object's member, ignoring letter case as Grafana Alloy does, since senders differ.
+  // If a name repeats, the last one counts. A missing node has only missing members.
   JsonNode operator[](std::string_view name) const;
   std::string_view text() const;
   int64_t integer() const;
@@ -66,7 +66,7 @@ class JsonDocument {
   ~JsonDocument();
 
   JsonNode root() const;
-  // Fails when something was read as what it is not.
+  // Fails if a value has been read as the wrong JSON type.
   Result<> check() const;
 
  private:

@@ -19,14 +19,14 @@ class NamedTimeZones {
 
   Result<TimeZonePointer> find(std::string_view name);
 
-  // Everything is forgotten after this many searches that were avoided, since the zone may have
-  // been installed by then, or when this many names are known.
+  // The cache of unknown zone names is cleared after `avoided_max` hits, since a zone may have been
+  // installed by then, or when it has `unknown_max` names.
   static constexpr size_t avoided_max = 10'000;
   static constexpr size_t unknown_max = 1'000;
 
  private:
   Load load_;
-  std::map<std::string, std::string, std::less<>> unknown_;  // Errors by name.
+  std::map<std::string, std::string, std::less<>> unknown_;  // The load error of each unknown zone.
   size_t avoided_ = 0;
 };
 

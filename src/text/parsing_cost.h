@@ -9,7 +9,7 @@
 
 namespace alloy {
 
-// This is less than a budget allows per byte of input, so literal texts always fit.
+// This cost is below what a budget allows per input byte, so literal strings always fit.
 inline constexpr uint64_t parsed_bytes_per_byte = 24;
 
 inline Result<> charge_parsing(std::string_view text) {

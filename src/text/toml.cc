@@ -1,4 +1,4 @@
-// A line at a time; only texts and arrays go over several.
+// Parses a line at a time; only strings and arrays span several lines.
 #include "text/toml.h"
 
 #include <algorithm>
@@ -49,7 +49,7 @@ class Parser {
   Result<TomlValue> value();
   Result<TomlValue> array();
   Result<TomlValue> inline_table();
-  // "name = value", into a table.
+  // Parses "name = value" and adds it to the table.
   Result<> assignment(TomlTable& table);
   Result<std::string> quoted();
   Result<std::string> basic(std::string_view end);
@@ -154,7 +154,7 @@ Result<std::string> Parser::basic(std::string_view end) {
     rest_.remove_prefix(1);
     const size_t line_end = rest_.find_first_not_of(" \t\r");
     if (end.size() == 3 && line_end != std::string_view::npos && rest_[line_end] == '\n') {
-      // A line that goes on: blanks up to the next text don't count.
+      // A backslash at a line's end skips all whitespace up to the next text.
       rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size()));
       continue;
     }
@@ -178,7 +178,7 @@ Result<std::string> Parser::quoted() {
   if (end == std::string_view::npos || (!is_long && rest_.substr(0, end).contains('\n'))) {
     return error("a text that doesn't end");
   }
-  // Up to two quotes may stand before the three that end it.
+  // A multi-line string may end in up to two quotes before its closing three.
   while (is_long && rest_.substr(end + 3).starts_with('\'')) ++end;
   std::string text(rest_.substr(0, end));
   rest_.remove_prefix(end + (is_long ? 3 : 1));

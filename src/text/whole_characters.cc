@@ -10,7 +10,7 @@ namespace alloy {
 
 std::string with_whole_characters(std::string_view json) {
   const std::string text = valid_utf8(json);
-  // Returns the unit of UTF-16 that is escaped there, or 0.
+  // Returns the UTF-16 code unit of the \u escape at this offset, or 0.
   const auto unit_at = [&](size_t place) {
     uint32_t unit = 0;
     if (std::string_view(text).substr(std::min(place, text.size())).starts_with("\\u") &&

@@ -52,7 +52,7 @@ class Reader {
     at_ = found + end.size();
     return taken;
   }
-  // Blanks, comments, declarations: what may stand outside the root.
+  // Skips blanks, comments and declarations, which may appear outside the root element.
   Result<> skip_between() {
     while (true) {
       skip_blanks();

@@ -14,7 +14,7 @@ struct XmlElement {
   std::string name;
   std::vector<std::pair<std::string, std::string>> attributes;
   std::string text;         // The text directly inside the element, without that of its children.
-  std::string_view source;  // Everything inside as it was written; a part of the parsed text.
+  std::string_view source;  // The element's raw content; points into the parsed text.
   std::vector<XmlElement> children;
 
   // The first child of that name, or an empty element.
@@ -26,7 +26,7 @@ struct XmlElement {
 // The root element. `text` must outlive what `source` is used for.
 Result<XmlElement> parse_xml(std::string_view text);
 
-// With the characters that XML gives a meaning replaced.
+// Returns the text with XML's special characters escaped.
 std::string escape_xml(std::string_view text);
 
 }  // namespace alloy

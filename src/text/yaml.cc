@@ -15,7 +15,7 @@
 namespace alloy {
 namespace {
 
-// Readers of the tree are recursive.
+// Nesting is limited, since the code that reads the tree is recursive.
 constexpr size_t yaml_depth_max = 500;
 // Aliases can make a small text endless, so their copies may only take this much memory.
 constexpr size_t yaml_copied_bytes_max = size_t{128} << 20;
@@ -110,7 +110,7 @@ class YamlTreeBuilder {
 
   const TakeYamlItem& take_item_;
   std::vector<Open> open_;
-  std::map<std::string, std::optional<Measured>> anchors_;  // Empty while the node is open.
+  std::map<std::string, std::optional<Measured>> anchors_;  // Empty until the node ends.
   size_t copied_bytes_ = 0;
   size_t tree_bytes_ = 0;
   YamlNode root_;
@@ -160,7 +160,7 @@ Result<> YamlTreeBuilder::count_copy(const Measured& copied) {
   return charge_yaml(copied.bytes);
 }
 
-// Two bytes of text can be a node, and not every reader has a budget.
+// Limits the tree's memory: two bytes of text can make a node, and some callers have no budget.
 Result<> YamlTreeBuilder::count_own(size_t bytes) {
   constexpr size_t tree_bytes_min = 64 << 20;
   const size_t bytes_max = std::max(bytes_of_share({.bytes_max = 1 << 30}), tree_bytes_min);

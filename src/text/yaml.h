@@ -27,7 +27,7 @@ struct YamlNode {
   std::string tag;   // Empty for plain scalars, "!" for quoted ones, or "!!int" and the like.
   size_t line = 0;   // Lines count from 1.
   std::vector<YamlNode> items;
-  std::vector<YamlMember> members;  // In the order of the document; merged ones come last.
+  std::vector<YamlMember> members;  // In document order; keys merged with << come last.
 
   bool is_null() const { return kind == Kind::null; }
   bool is_scalar() const { return kind == Kind::scalar; }
@@ -56,8 +56,8 @@ struct YamlMember {
   std::shared_ptr<const YamlNode> complex_key = {};
 };
 
-// If the document is a list, this gets each item, and the result has none. A tree takes twenty
-// times the size of its text.
+// If the document is a list, its items go to this callback and not into the result. That saves
+// memory, as a tree takes twenty times the size of its text.
 using TakeYamlItem = std::function<void(YamlNode)>;
 
 // Returns the first document of a text in UTF-8; null for an empty one. Errors are worded like

@@ -9,7 +9,7 @@
 namespace alloy {
 
 bool TextBuilder::append(std::string_view text) {
-  // Many short pieces take longer than their bytes say.
+  // Each piece costs an extra step, since many short pieces are slower than their size suggests.
   if (!budget_.take_bytes(text.size()) || !budget_.take_steps(text_.empty() ? 0 : 1)) return false;
   // A text that grows beyond its capacity is in memory twice for a moment.
   const bool moves = text_.size() + text.size() > text_.capacity();
@@ -32,7 +32,7 @@ ChargedValue copy_text(EvaluationBudget& budget, std::string_view text, TextKind
 }
 
 bool ListBuilder::add(Value element) {
-  // Adding an element takes a quarter of the time of a step.
+  // Adding an element is cheap, so only every fourth one costs a step of the budget.
   const uint64_t steps = elements_.size() % 4 == 3 ? 1 : 0;
   const ValueSize size = unshared_size(element);
   unshared_bytes_ += sizeof(Value) + size.bytes;

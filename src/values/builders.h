@@ -15,7 +15,7 @@ namespace alloy {
 // A value whose memory has been paid for.
 class ChargedValue {
  public:
-  // Wraps an argument or a part of one, which is passed on without a charge.
+  // Wraps a function argument or a part of it, which costs no memory budget.
   static ChargedValue existing(const Value& value) { return ChargedValue(value); }
   static ChargedValue existing(Value&&) = delete;
   static ChargedValue boolean(bool value) { return ChargedValue(Value::boolean(value)); }
@@ -56,7 +56,8 @@ class ListBuilder {
  public:
   explicit ListBuilder(EvaluationBudget& budget) : budget_(budget) {}
 
-  // These return false if the budget is spent. The element must exist already or be paid for.
+  // The add methods return false if the budget is spent. An element must exist or be charged
+  // already.
   bool add(Value element);
   bool add_text(std::string_view text) { return add(copy_text(budget_, text).value()); }
   ChargedValue finish();

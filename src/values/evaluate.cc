@@ -41,7 +41,7 @@ bool are_confused(const Value& left, const Value& right) {
   return a.kind() == NumberKind::integer && b.kind() == a.kind() && a == b && a.as_unsigned() < 256;
 }
 
-// Tells whether an expression has a name in it, and charges for looking.
+// Tells whether an expression contains an identifier. The search is charged to the budget.
 bool has_name(const Expression& expression, EvaluationBudget& budget) {
   if (expression.kind == syntax::ExpressionKind::identifier) return true;
   const auto parts = syntax::parts_of(expression);
@@ -363,8 +363,8 @@ Evaluated<Value> Evaluator::apply(const Value& left, const syntax::BinaryExpress
   return fail_at(is_left ? *step.left : *step.right, result.error().error);
 }
 
-// Appends texts for as long as the steps add them, so that a long chain takes linear time. `right`
-// is the operand of the first step, and the last step that was done stays in front.
+// Concatenates a chain of string additions in linear time. `right` is the operand of the first
+// addition, and the last addition that was done stays at the front of `steps`.
 Evaluated<Value> Evaluator::join_texts(const Value& left, Value right, Steps& steps) {
   TextBuilder text(budget_);
   text.append(left.as_string());
@@ -392,7 +392,7 @@ Evaluated<Value> Evaluator::operator()(const syntax::BinaryExpression& node) {
     const bool is_decided =
         left->is_boolean() &&
         step.operation == (left->as_boolean() ? TokenKind::logical_or : TokenKind::logical_and);
-    // An operand without names is wrong whatever the values are, so it is still reported.
+    // A constant operand is evaluated even after a short circuit, so that its errors show.
     if (is_decided && has_name(*step.right, budget_)) continue;
     auto right = run(*step.right);
     if (!right) return right;
@@ -404,7 +404,7 @@ Evaluated<Value> Evaluator::operator()(const syntax::BinaryExpression& node) {
   return left;
 }
 
-// Null is no condition: it mostly comes from a misspelt key.
+// Null is refused as a condition, because it mostly comes from a misspelt key.
 Evaluated<bool> Evaluator::run_condition(const Expression& node) {
   const auto value = run(node);
   if (!value) return std::unexpected(value.error());

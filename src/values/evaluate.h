@@ -1,4 +1,4 @@
-// Expressions to values.
+// Evaluates expressions to values.
 #pragma once
 
 #include <expected>
@@ -20,7 +20,7 @@ enum class Quoting : unsigned char { shown, masked };
 // The context of an evaluation.
 struct Evaluation {
   const Scope& scope;
-  std::string_view file;  // The name of the text, for ranges.
+  std::string_view file;  // The file's name, for source ranges in diagnostics.
   EvaluationBudget& budget;
   Quoting quoting = Quoting::shown;
 };
@@ -42,8 +42,8 @@ class EvaluationError {
 
   // The error as one sentence: "file:line:column: message" or just the message.
   std::string to_string() const;
-  // The error as the diagnostic that a whole block shows: in its own place as it is, else in
-  // `range` with "<prefix>: " in front.
+  // Converts the error to a diagnostic for a block. An error without its own position gets `range`,
+  // and "<prefix>: " in front of its message.
   syntax::Diagnostic to_diagnostic(syntax::Range range, std::string_view prefix) const;
 
  private:

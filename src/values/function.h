@@ -42,7 +42,7 @@ class Function {
   enum class Arguments : unsigned char {
     all,
     first_valid,          // The function gets the first argument that evaluates.
-    only_one_if_valid,    // Its one argument is omitted if evaluating it fails.
+    only_one_if_valid,    // The function's only argument is omitted if evaluating it fails.
     all_but_never_shown,  // Error messages don't quote the arguments' strings.
   };
   virtual Arguments arguments() const { return Arguments::all; }

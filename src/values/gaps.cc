@@ -18,7 +18,7 @@ std::shared_ptr<const Definition> find_definition(const Scope& scope,
 
 bool visit_with_filled_gaps(const syntax::Expression& expression, const Evaluation& evaluation,
                             const std::function<void(const Value&)>& visit) {
-  // The block's own budget would make the load fail for work that the user hasn't asked for.
+  // This check has its own budget, so that it can't exhaust the block's and make the load fail.
   EvaluationBudget budget({.steps = 5'000'000, .bytes = 64 << 20});
   for (size_t gap = 0;; ++gap) {
     const GapFilling filling(gap);

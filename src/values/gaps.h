@@ -13,33 +13,34 @@
 
 namespace alloy {
 
-// Says how a name has got its value, so that the gaps in it can be found too.
+// Records the expression that defines a name, so that empty values in it can be traced too.
 struct Definition final : Capsule {
   std::string_view type_name() const override { return "definition"; }
 
   syntax::FilePointer file;  // The file owns the expression.
   const syntax::Expression* expression = nullptr;
   std::shared_ptr<const Scope> scope;
-  size_t names = 0;  // How many names of the path this definition covers.
+  size_t names = 0;  // The number of leading path segments that this definition covers.
 };
 
-// A scope that offers definitions has this variable, which no expression can spell. The path of a
-// value follows it.
+// A scope offers definitions under this name, which no expression can spell. To look one up, append
+// the value's path to the name.
 inline constexpr std::string_view definitions_name = "definitions of values";
 
 // Returns null if the scope has no definition for the beginning of the path.
 std::shared_ptr<const Definition> find_definition(const Scope& scope,
                                                   std::span<const std::string_view> path);
 
-// A gap is filled with this text, which nobody writes and no change of case alters.
+// The placeholder for an expression's empty part. Nobody writes it, and case conversion keeps it.
 inline constexpr std::string_view gap_filler = "73910482655";
 
-// Calls `visit` with the value for each gap that can be filled without an error. Returns false if
-// that is too much work, so that some gaps remain untried.
+// Fills each gap (a part that evaluated to "") in turn, and calls `visit` with the result unless
+// that fails. Returns false if that is too much work, so that some gaps remain untried.
 bool visit_with_filled_gaps(const syntax::Expression& expression, const Evaluation& evaluation,
                             const std::function<void(const Value&)>& visit);
 
-// Tells the evaluator which gap to fill. current() is null outside visit_with_filled_gaps().
+// Tells the evaluator which empty value to replace. current() is null outside
+// visit_with_filled_gaps().
 class GapFilling {
  public:
   static GapFilling* current() { return current_; }

@@ -60,8 +60,8 @@ class Walk {
   Walk(const Expression& expression, const Value& value)
       : here_(value.is_null() ? nullptr : &expression), value_(value) {}
 
-  // Looks at the current part. A part with a node of its own makes the steps from the node before
-  // superfluous.
+  // Visits the current part of the value. If it has its own syntax node, the path from the previous
+  // node is no longer needed.
   void visit() { visit(here_); }
   void visit_member(const std::string& key) {
     bool is_null = part_of(value_, key).is_null();
@@ -93,8 +93,8 @@ class Walk {
     node_ = node;
   }
 
-  const Expression* here_;  // The node of the current part; null: it has none.
-  Value value_;             // The current part.
+  const Expression* here_;  // The syntax node of `value_`, or null if it has none.
+  Value value_;             // The part of the value reached so far.
   const Expression* node_ = nullptr;
   bool is_at_node_ = false;
   std::string steps_;

@@ -63,7 +63,7 @@ void unwrap_secrets(Value& left, Value& right) {
     if (!is_always(b)) right = encapsulate(Secret{text(b, right)});
     return;
   }
-  if (a != nullptr && b != nullptr) return;  // Two optional secrets stay what they are.
+  if (a != nullptr && b != nullptr) return;  // Two optional secrets need no conversion.
   bool is_secret = (a != nullptr && a->is_secret()) || (b != nullptr && b->is_secret());
   if (is_secret) {
     if (a == nullptr) left = encapsulate(OptionalSecret{left.as_string(), true});

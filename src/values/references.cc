@@ -9,7 +9,7 @@ namespace {
 
 void collect(const syntax::Expression& expression, std::vector<Reference>& found);
 
-// The path that an access ends, if it consists of names only.
+// Collects the names of an access such as a.b.c. Returns false if it has more than names.
 bool collect_path(const syntax::Expression& expression, Reference& reference) {
   if (const auto* identifier = syntax::as<syntax::IdentifierExpression>(expression)) {
     reference.names.push_back(identifier->identifier);
@@ -21,7 +21,7 @@ bool collect_path(const syntax::Expression& expression, Reference& reference) {
   return true;
 }
 
-// Removes the references from `first` on that mean the variable of a loop or dynamic block.
+// Removes the references to a loop's or dynamic block's variable, from index `first` on.
 void remove_bound(std::string_view name, size_t first, std::vector<Reference>& found) {
   const auto is_bound = [&](const Reference& each) { return each.names.front().name == name; };
   found.erase(std::remove_if(found.begin() + static_cast<ptrdiff_t>(first), found.end(), is_bound),

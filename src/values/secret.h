@@ -27,7 +27,7 @@ struct OptionalSecret {
   bool operator==(const OptionalSecret&) const = default;
 };
 
-// The capsule that carries either through the configuration.
+// The capsule value that carries a Secret or an OptionalSecret through the configuration.
 class SecretText final : public Capsule {
  public:
   explicit SecretText(Secret secret) : kind_(Kind::always), text_(std::move(secret.value)) {}

@@ -11,7 +11,7 @@ namespace alloy {
 
 // The values of constants.*. They are set once, before anything is evaluated.
 struct StandardConstants {
-  std::string version;  // "1.2.3" or "v1.2.3"; it is normalised to "v1.2.3".
+  std::string version;  // With or without a leading "v", which is added.
 };
 void set_standard_constants(StandardConstants constants);
 
@@ -25,7 +25,7 @@ bool is_deprecated_standard(std::string_view name);
 bool is_added_standard(std::string_view name);
 // Tells whether the top-level name tells something about the machine, which clients must not see.
 bool is_standard_of_machine(std::string_view name);
-// Tells whether a component that begins with this name is warned of, as Grafana Alloy does.
+// Tells whether a component name with this first part gets Grafana Alloy's shadowing warning.
 bool warns_of_shadowing(std::string_view name);
 // Tells whether the dotted name ("array.group_by") requires the experimental stability level.
 bool is_experimental_standard(std::string_view path);

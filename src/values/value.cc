@@ -12,8 +12,8 @@
 namespace alloy {
 namespace {
 
-// Adds an element or a member to the size of what holds it. Sums that don't wrap around stay too
-// large for every budget.
+// Adds an element's or member's size to its container's. The sum is capped above every budget, so
+// that it can't wrap around.
 void add_part(ValueSize& whole, uint64_t own_bytes, const Value& part) {
   const ValueSize size = unshared_size(part);
   whole.bytes = std::min(whole.bytes + own_bytes + size.bytes, uint64_t{1} << 60);

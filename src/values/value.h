@@ -89,9 +89,9 @@ class Value {
   const FunctionPointer& as_function() const { return std::get<FunctionPointer>(data_); }
   const CapsulePointer& as_capsule() const { return std::get<CapsulePointer>(data_); }
 
-  // The secret (or optional secret) it holds; null if it is anything else.
+  // Returns the secret (or optional secret) in this value, or null if it is anything else.
   const SecretText* secret() const;
-  // The object it is or can be read as: objects, and capsules with fields such as targets.
+  // Returns the value as an object. That also works for capsules with fields, such as targets.
   ObjectPointer to_object() const;
 
   // The type, for capsules with the type of what they hold: capsule("relabel.Rules").
@@ -123,11 +123,11 @@ class Array {
   // The elements of all parts one after another, if this kind of list can join them without making
   // values of its elements (array.concat asks its first argument); null: join them generically.
   virtual ArrayPointer concatenate(std::span<const ArrayPointer> parts) const;
-  // Tells whether the other list is equal, if this is possible without creating the elements.
+  // Compares with another list, or returns nothing if that requires creating the elements.
   virtual std::optional<bool> equals(const Array& other) const;
 };
 
-// Names with values.
+// An object of the configuration language: a set of keys with their values.
 class Object {
  public:
   struct Member {
@@ -138,7 +138,7 @@ class Object {
   // Keys in byte order, the way objects of the configuration list them; of several members with one
   // key the last one stays.
   static ObjectPointer sorted(std::vector<Member> members);
-  // Keys in the given order, which must not repeat: arguments and exports of components.
+  // Keeps the keys in the given order, as for arguments and exports. Keys must not repeat.
   static ObjectPointer ordered(std::vector<Member> members);
 
   std::span<const Member> members() const { return members_; }

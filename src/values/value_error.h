@@ -15,16 +15,16 @@ namespace alloy {
 struct ValueError {
   enum class Kind : unsigned char {
     message,      // Anything else; see message.
-    type,         // The part has another type than `expected`.
-    missing_key,  // The part is a member whose key, `message`, the target does not know.
+    type,         // The value has another type than `expected`.
+    missing_key,  // The value has a member with an unknown key, which is in `message`.
   };
   using Step = std::variant<size_t, std::string>;  // Element index or object key.
 
   Kind kind = Kind::message;
   std::string message;
   ValueType expected = ValueType::null;
-  Value part;              // The part that is wrong.
-  std::vector<Step> path;  // From the value to the part, innermost step first.
+  Value part;              // The part of the value that is wrong.
+  std::vector<Step> path;  // The path to the wrong part, innermost step first.
 
   static ValueError failed(const Value& part, std::string message) {
     return {.message = std::move(message), .part = part};
@@ -36,7 +36,7 @@ struct ValueError {
     return {.kind = Kind::missing_key, .message = std::string(key), .part = part};
   }
 
-  // The same error, seen from the array or object that holds the value.
+  // Returns this error with the value's index or key added to its path.
   ValueError inside(size_t index) && {
     path.emplace_back(index);
     return std::move(*this);
@@ -48,7 +48,7 @@ struct ValueError {
 
   // The sentence for a place that does not know the expression: "expected number, got string".
   std::string to_string() const;
-  // The predicate after the text of an expression: "should be number, got string".
+  // Returns the words to follow an expression's text: "should be number, got string".
   std::string predicate() const;
 };
 

@@ -1,5 +1,5 @@
-// The size of a value as if it shared nothing, because that is how comparing, copying and showing
-// it go. A value knows it from when it is made, so asking costs nothing.
+// The size of a value as if none of its parts were shared, since comparing, copying and printing
+// visit every part. It is computed when the value is made, so asking costs nothing.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace alloy {
 // A text, a list and an object each take about this much besides their content.
 inline constexpr uint64_t value_overhead_bytes = 64;
 
-// Lists of other layers, such as targets, only count the places of their elements.
+// Estimates a value's size. For native lists, such as targets, only the element slots count.
 ValueSize unshared_size(const Value& value);
 
 // A list that knows the size of its elements.

@@ -1,6 +1,6 @@
-// Reads the buckets of native histograms, which remote write and the protobuf exposition encode
-// in the same way. Each function appends the present field to a list, and marks the reader as
-// broken if the field is.
+// Reads the buckets of native histograms, which remote write and the protobuf exposition encode in
+// the same way. Each function appends the current field to a list, and marks the reader as broken
+// if the field is malformed.
 #pragma once
 
 #include <bit>

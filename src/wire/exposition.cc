@@ -340,8 +340,8 @@ ExpositionParser::Entry ExpositionParser::read_exemplar() {
   return Entry::series;
 }
 
-// The end of nearly every line, without the lexer: a blank, a plain number and a newline, perhaps a
-// timestamp of Prometheus text in between. False: nothing is decided.
+// Parses the usual line end without the lexer: a blank, a plain number, a timestamp (optional,
+// Prometheus text only) and a newline. Returns false if the lexer is needed.
 bool ExpositionParser::read_simple_end(size_t size) {
   if (body_.size() - position_ - size <= 2 * (1 + simple_number_bytes)) return false;
   const char* p = body_.data() + position_ + size;
@@ -364,7 +364,7 @@ ExpositionParser::Entry ExpositionParser::next_known(size_t size) {
   if (error_ || size == 0 || size >= body_.size() - position_) return Entry::unknown;
   const size_t end = position_ + size;
   if (body_[end - 1] != '}') {
-    // A bare name, as long as no further letter and no label set follows.
+    // The series has no labels, so check that neither more of a name nor a label set follows.
     const size_t after = body_.find_first_not_of(" \t", end);
     if (after == end || after == std::string_view::npos || body_[after] == '{') {
       return Entry::unknown;

@@ -59,7 +59,7 @@ class ExpositionParser {
 
   Entry next();
 
-  // Everything that has not been read.
+  // Returns the input that hasn't been parsed yet.
   std::string_view rest() const { return body_.substr(position_); }
   // Reads the next entry, whose first `size` bytes the caller knows to be a series that this kind
   // of parser has read before. Its labels are not looked at.
@@ -81,7 +81,7 @@ class ExpositionParser {
   std::string_view series() const { return series_; }
   double value() const { return value_; }
   std::optional<int64_t> timestamp_ms() const { return timestamp_ms_; }
-  // The metric's name and the labels, unless it was read by next_known().
+  // These return the current line's metric name and labels; next_known() doesn't set them.
   std::string_view metric_name() const { return name_; }
   const std::vector<RawLabel>& raw_labels() const { return labels_; }
 

@@ -78,14 +78,14 @@ std::string_view suffix_of(std::string_view name, const FamilyReader::Family& fa
   return name.substr(family.name.size());
 }
 
-// The label that is no label of the metric, but says which of its numbers this is.
+// Returns the label that tells a histogram's buckets or a summary's quantiles apart.
 std::string_view step_label(FamilyType type) {
   if (type == FamilyType::histogram) return "le";
   if (type == FamilyType::summary) return "quantile";
   return {};
 }
 
-// One message Metric, and the numbers that become its value.
+// Holds one protobuf message of the type Metric, and the numbers that make up its value.
 struct ExposedMetric {
   std::string labels;  // The encoded labels (field 1).
   std::optional<int64_t> timestamp_ms;
@@ -141,7 +141,7 @@ std::string encode_value(const ExposedMetric& metric, FamilyType type) {
   protobuf::append_varint_field(value, 1, whole(metric.count));
   protobuf::append_double_field(value, 2, metric.sum);
   for (const auto& [bound, number] : metric.steps) {
-    if (type == FamilyType::histogram && std::isinf(bound)) continue;  // +Inf repeats the count.
+    if (type == FamilyType::histogram && std::isinf(bound)) continue;  // +Inf equals the count.
     std::string step;
     if (type == FamilyType::histogram) {
       protobuf::append_varint_field(step, 1, whole(number));

@@ -41,7 +41,7 @@ ExpositionParser::Token ExpositionParser::accept(size_t size, Token kind, State 
   return kind;
 }
 
-// "…" with any escapes; stops at the first byte that can't be part of it.
+// Reads a quoted string with any escapes, and stops at the first byte that can't be part of it.
 ExpositionParser::Token ExpositionParser::lex_quoted(Token kind, State after) {
   const bool over_lines = format_ == TextFormat::prometheus;
   const bool with_nul = kind == Token::label_value;
@@ -200,7 +200,7 @@ ExpositionParser::Token ExpositionParser::lex_open_metrics() {
     case State::labels:
       return lex_labels();
     case State::exemplar:
-      // After its closing brace an exemplar has a value of its own kind.
+      // An exemplar's value follows its closing brace, and has its own lexer state.
       if (at(position_) == '}') {
         return accept(1, Token::brace_close, State::exemplar_label_value);
       }

@@ -1,4 +1,4 @@
-// Prometheus text for people.
+// Writes metrics in Prometheus' text format, for people to read.
 #include "wire/exposition_writer.h"
 
 #include <algorithm>

@@ -15,7 +15,7 @@ class FaroFields {
   struct Field {
     std::string name;
     std::string text;
-    std::optional<double> number;  // If set, it replaces `text`.
+    std::optional<double> number;  // If set, this number is the field's value instead of `text`.
   };
 
   // Sets a field. If the name already exists, the new value replaces the old one in its place.

@@ -11,7 +11,7 @@
 namespace alloy::wire {
 namespace {
 
-// Puts what is in a document into members. The first thing that can't be read is remembered.
+// Reads a JSON document into struct members, and remembers the first error.
 class Reader {
  public:
   explicit Reader(FaroMembers members) : reads_newer_(members == FaroMembers::all) {}

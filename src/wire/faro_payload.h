@@ -169,7 +169,7 @@ struct FaroPayload {
 // The members that a receiver knows. All others may have any type, because nobody looks at them.
 enum class FaroMembers : unsigned char {
   all,
-  without_newer_ones,  // Actions, fatal exceptions, devices, brands and places are left out.
+  without_newer_ones,  // Omits newer members: actions, fatal exceptions, devices, brands, places.
 };
 
 // Reads a payload as Go's decoder does: names in any letter case, nothing of what follows the first

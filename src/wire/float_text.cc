@@ -1,4 +1,4 @@
-// Numbers that are not simple decimals.
+// Handles the text form of floating-point numbers that aren't simple decimals.
 #include "wire/float_text.h"
 
 #include <charconv>

@@ -61,7 +61,7 @@ inline const char* add_exponent(const char* text, int& exponent) {
 
 }  // namespace float_text_internal
 
-// The following functions may look at so many bytes, whatever the length of the number.
+// The following functions may read this many bytes, whatever the number's length.
 inline constexpr size_t simple_number_bytes = 40;
 
 // Appends up to 16 digits to `number` and returns their end.

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t search_step = 3;
 // The step grows by one after so many bytes without a repeat, as they are probably random.
 constexpr size_t bytes_per_longer_step = 64;
-// Bytes are compared and copied so many at once, also beyond the place where they matter.
+// This many bytes are compared or copied at once, even past the end of a match.
 constexpr size_t bytes_at_once = 32;
 // Since wide loads read ahead, no match may begin this near the end of the text.
 constexpr size_t end_margin = bytes_at_once + 16;
@@ -59,8 +59,8 @@ class LastPlaces {
  public:
   explicit LastPlaces(const char* text) : text_(text) {}
 
-  // Remembers a place, which is behind all earlier ones. Returns how far before it the same may be:
-  // within the text, and from 1 to 2^16.
+  // Records a position, which must follow all earlier ones. Returns how far back the same bytes may
+  // occur: a distance from 1 to 2^16 that stays within the text.
   size_t exchange(size_t place) {
     uint16_t& last = places_[load_number<uint64_t>(text_ + place) * 0x9e3779b97f4a7c15 >> 50];
     const size_t distance = size_t{static_cast<uint16_t>(place - last - 1)} + 1;
@@ -112,7 +112,7 @@ std::string_view compress_logs(std::string_view text, std::span<char> room) {
   const char* const bytes = text.data();
   const size_t search_end = text.size() - std::min(text.size(), end_margin);
   LastPlaces places(bytes);
-  size_t written = 0;  // The text before this place is in the block.
+  size_t written = 0;  // The input before this offset is already encoded.
   for (size_t at = 1; at < search_end;) {
     const size_t distance = places.exchange(at);
     const char* const earlier = bytes + at - distance;

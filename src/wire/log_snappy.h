@@ -14,7 +14,7 @@ namespace alloy::wire {
 // The room that compress_logs() needs for a text of this size.
 constexpr size_t compressed_logs_bytes_max(size_t size) { return size + size / 32 + 64; }
 
-// Returns the block, which begins where `room` does. The text is shorter than 4 GiB.
+// Compresses `text` (under 4 GiB) into the start of `room`, and returns the snappy block.
 std::string_view compress_logs(std::string_view text, std::span<char> room);
 
 }  // namespace alloy::wire

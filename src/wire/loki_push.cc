@@ -31,7 +31,7 @@ constexpr int64_t nanoseconds_per_second = 1'000'000'000;
 using protobuf::varint_size;
 using protobuf::write_varint;
 
-// Sizes of fields with their heads; an empty text is left out, as proto3 does.
+// Returns field sizes including tag and length; an empty text is omitted, as in proto3.
 size_t text_size(std::string_view text) {
   return text.empty() ? 0 : 1 + varint_size(text.size()) + text.size();
 }

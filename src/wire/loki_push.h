@@ -25,7 +25,7 @@ struct LokiEntrySize {
   size_t field = 0;
 };
 LokiEntrySize measure_loki_entry(const LogEntry& entry);
-// Writes `size.field` bytes; returns the place behind them.
+// Writes the entry, which takes `size.field` bytes, and returns the end of the output.
 char* write_loki_entry(char* out, const LogEntry& entry, const LokiEntrySize& size);
 
 // The size of the header before a stream's labels and entries: a tag, and a length of fixed size

@@ -52,7 +52,7 @@ class JsonReader {
   }
 
  private:
-  // The labels go through their text in Grafana Alloy, so that names have to be plain.
+  // Grafana Alloy formats these labels as text and parses them again, so names must be plain.
   void take_labels(LokiPushRequest::Stream& stream, std::span<const Label> pairs) {
     if (!std::ranges::all_of(pairs, is_label_name, &Label::name))
       stream.error = "1:2: parse error: invalid label name";
@@ -162,7 +162,7 @@ Result<> LokiPushRequest::read_json(std::string body) {
   if (body_ == "null") return {};
   failure = document.get_object().get(root);
   if (failure == simdjson::INCOMPLETE_ARRAY_OR_OBJECT) {
-    // There may be something behind the request.
+    // Further data may follow the request's JSON value, so parse only that value.
     body_.resize(first_json_value(body_).size());
     failure = parse();
     if (!failure) failure = document.get_object().get(root);

@@ -1,4 +1,4 @@
-// Reading protobuf.
+// Reads Loki push requests in protobuf.
 #include "wire/loki_push_reader.h"
 
 #include <limits>
@@ -25,7 +25,7 @@ constexpr int64_t second_nanoseconds = 1'000'000'000;
 
 std::unexpected<Error> malformed() { return fail("malformed push request", ErrorKind::invalid); }
 
-// Times that nanoseconds can't reach become the first or the last that they can.
+// Times beyond the range of 64-bit nanoseconds are clamped to that range.
 Result<int64_t> read_timestamp(std::string_view message) {
   int64_t seconds = 0;
   int64_t nanoseconds = 0;

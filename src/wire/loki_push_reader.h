@@ -11,7 +11,7 @@
 
 namespace alloy::wire {
 
-// A request in memory; used again for the next one, it stops allocating.
+// Holds a decoded push request. Reusing it for the next request avoids allocations.
 class LokiPushRequest {
  public:
   struct Stream {

@@ -55,7 +55,7 @@ std::string_view number_text(value from) {
   return text;
 }
 
-// Fractions include NaN, Infinity and Inf.
+// Floating-point types also accept NaN, Infinity and Inf.
 template <class T>
 std::optional<T> parse_json_number(std::string_view text) {
   if (text.starts_with('+')) text.remove_prefix(1);
@@ -69,7 +69,7 @@ T read_number(std::string_view field, value from) {
   return *number;
 }
 
-// JavaScript takes 1e21 for an integer. Such a number becomes a fraction, because it must not cost
+// JavaScript writes integers as large as 1e21. They are read as doubles, so that they don't fail
 // the whole request.
 std::variant<int64_t, double> read_integer(std::string_view field, value from) {
   const std::string_view text = number_text(from);
@@ -159,7 +159,7 @@ void read_attributes(std::string_view, value from, Scratch& scratch, Attributes&
 template <class T>
 void read_message(value from, Scratch& scratch, T& into);
 
-// Takes a member of a JSON object if it is the field visited.
+// Reads a JSON member into the visited protobuf field if their names match.
 struct ReadField {
   std::string_view key;
   value& from;
@@ -318,7 +318,7 @@ bool is_about_text(simdjson::error_code code) {
 }  // namespace
 
 Result<std::string> otlp_from_json(otlp::Signal signal, std::string_view json) {
-  // Clients in C send the end of their string along.
+  // Clients written in C may include their string's terminating zero byte.
   while (!json.empty() && static_cast<unsigned char>(json.back()) <= ' ') json.remove_suffix(1);
   try {
     try {

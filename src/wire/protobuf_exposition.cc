@@ -25,7 +25,7 @@ constexpr std::string_view type_names[] = {"counter", "gauge",     "summary",
                                            "unknown", "histogram", "gaugehistogram"};
 enum Type : uint64_t { counter, gauge, summary, untyped, histogram, gauge_histogram };
 
-// Each line repeats the name and the labels, which a message has once.
+// The text form is limited, since each of its lines repeats the metric's name and labels.
 constexpr size_t rewritten_bytes_base = 64 << 20;
 constexpr size_t rewritten_growth_max = 64;
 constexpr size_t rewritten_bytes_max = 512 << 20;
@@ -169,7 +169,7 @@ bool ExpositionWriter::write_metric(std::string_view message, std::string& error
     return false;
   }
   error = "unexpected EOF";
-  // Fields of the kinds of values, by type of the family.
+  // The protobuf field number of a metric's value, indexed by the family's type.
   constexpr uint32_t value_fields[] = {3, 2, 4, 5, 7, 7};
   labels_.clear();
   timestamp_ms_.reset();

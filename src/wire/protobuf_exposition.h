@@ -13,8 +13,7 @@
 
 namespace alloy::wire {
 
-// The line of a native histogram: where it begins in the text, and what belongs in place of its
-// value.
+// A native histogram, and the offset of its placeholder line in the generated text.
 struct NativeLine {
   size_t offset = 0;
   NativeHistogram histogram;

@@ -1,4 +1,4 @@
-// From protobuf to lists.
+// Decodes the protobuf of remote write requests into lists.
 #include "wire/remote_write.h"
 
 #include <algorithm>

@@ -45,7 +45,7 @@ class WriteRequest {
     Range labels;
     double value = 0;
     int64_t timestamp_ms = 0;
-    std::string problem;  // The error in its symbol references, or empty.
+    std::string problem;  // Describes an invalid symbol reference, if any.
   };
   struct Series {
     Range labels;  // The labels as sent: perhaps neither sorted nor unique.
@@ -88,7 +88,7 @@ class WriteRequest {
   bool read_histogram(std::string_view message);
 
   std::vector<std::string_view> symbols_;
-  std::vector<uint32_t> references_;  // The references that were read last.
+  std::vector<uint32_t> references_;  // The symbol references that were read last.
   std::vector<uint32_t> series_references_;
   std::vector<Label> labels_;
   std::vector<Sample> samples_;

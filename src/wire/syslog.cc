@@ -18,7 +18,7 @@ constexpr std::array<std::string_view, 8> severities = {
 
 bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
-// Unlike the formats, any number up to 255 is taken here.
+// Reads a priority "<n>". Unlike in the RFC formats, any number up to 255 is accepted.
 std::optional<uint8_t> take_any_priority(std::string_view& text) {
   SyslogText rest(text);
   if (!rest.take('<')) return std::nullopt;

@@ -59,7 +59,7 @@ struct Rfc3164Options {
 Result<> parse_rfc3164(std::string_view text, const Rfc3164Options& options,
                        SyslogMessage& message);
 
-// Any line: a priority in front is taken off, blanks around the rest too.
+// Any line is accepted: a leading priority and the blanks around the rest are removed.
 void parse_syslog_line(std::string_view text, SyslogMessage& message);
 
 }  // namespace alloy::wire

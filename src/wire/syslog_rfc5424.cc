@@ -125,7 +125,7 @@ class Rfc5424Parser {
       if (c == '"') return value;
       if (c == ']') return refuse("expecting chars `]`, `\"`, and `\\` to be escaped");
       const char next = text_.peek();
-      // Before any other character a backslash is only that.
+      // Before any other character, a backslash is literal.
       if (c == '\\' && (next == '"' || next == '\\' || next == ']')) {
         c = next;
         text_.skip(1);

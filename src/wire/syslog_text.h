@@ -27,7 +27,7 @@ class SyslogText {
     while (take(' ')) continue;
     return at_ > begin;
   }
-  // Up to, but without, the first character that `belongs` refuses.
+  // Consumes and returns the characters before the first one that `belongs` rejects.
   template <class Belongs>
   std::string_view take_while(Belongs belongs) {
     const size_t begin = at_;

@@ -22,7 +22,7 @@ struct Zone {
   std::string_view name;
   int minutes;
 };
-// Only names with a single meaning are included.
+// Only unambiguous abbreviations of time zones are included.
 constexpr std::array zones = std::to_array<Zone>({{"UTC", 0},
                                                   {"GMT", 0},
                                                   {"WET", 0},
@@ -167,7 +167,7 @@ SyslogTime read_iso(std::string_view whole) {
   return {};
 }
 
-// "00:00:46", "3d04h" or "1w2d" before a colon: since the device was started.
+// Reads a device's uptime, such as "00:00:46", "3d04h" or "1w2d", followed by a colon.
 SyslogTime read_uptime(std::string_view whole) {
   SyslogText text(whole);
   Fields fields;

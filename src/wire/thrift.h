@@ -47,7 +47,7 @@ class ThriftReader {
   ThriftReader(Protocol protocol, std::string_view bytes)
       : protocol_(protocol), rest_(bytes), budget_(bytes.size()) {}
 
-  // Calls `on_field(field)` for each field; what returns false did not read it.
+  // Calls `on_field(field)` for each field. The callback returns false if it didn't read the field.
   template <class OnField>
   void read_struct(const OnField& on_field) {
     if (++depth_ > depth_max) return fail();
@@ -109,7 +109,7 @@ class ThriftReader {
 
   const Protocol protocol_;
   std::string_view rest_;
-  otlp::RequestBudget budget_;  // Counts the structs in all lists.
+  otlp::RequestBudget budget_;  // Limits the number of structs in all lists.
   int depth_ = 0;
   bool is_broken_ = false;
   std::optional<bool> field_boolean_;  // The compact protocol puts booleans in the field header.

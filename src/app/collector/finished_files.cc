@@ -29,7 +29,7 @@ std::vector<std::string> FinishedFiles::doubts() const {
 }
 
 Result<convert::KnownGuards> FinishedFiles::compare_sizes(convert::KnownGuards sizes) const {
-  // A file that this load doesn't name keeps its size, since the text that names it may be cut off.
+  // A file that this load doesn't name keeps its stored size, as the text naming it may be cut off.
   std::erase_if(sizes, [](const auto& each) { return ::access(each.first.c_str(), F_OK) != 0; });
   for (const auto& [path, file] : files_) {
     // Sizes are stored as text, with leading zeros so that they compare like numbers.

@@ -13,8 +13,8 @@ namespace alloy::app {
 
 class FinishedFiles {
  public:
-  // Blocks. It reads each file once, since the wait for a writer that never closes it takes
-  // seconds.
+  // Reads each file only once, as waiting for a writer that never closes it takes seconds. The call
+  // blocks.
   Result<std::string> read(const std::string& path);
   // Returns a warning for each file that a writer still had open.
   std::vector<std::string> doubts() const;

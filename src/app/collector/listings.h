@@ -19,7 +19,7 @@ struct PrintOptions {
   bool validates = true;
 };
 
-// Blocks. In every mode, references stay as they were written.
+// This call blocks. In every mode, ${...} references are printed as they were written.
 Result<std::string> print_collector_config(const CollectorSources& sources,
                                            const PrintOptions& options);
 

@@ -12,10 +12,10 @@
 
 namespace alloy::app {
 
-// It is thread-safe. Without any usable place, it writes to standard error.
+// Writes the log to its files, or to standard error if none is usable. It is thread-safe.
 class LogOutputs {
  public:
-  // Replaces the places, and opens files anew. Returns a warning for each one that is unusable.
+  // Sets the output paths, and reopens the files. Returns a warning for each unusable path.
   std::vector<std::string> open(std::span<const std::string> paths);
   void write(std::string_view line);
 

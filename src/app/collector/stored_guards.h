@@ -1,5 +1,5 @@
-// Keeps the names of the guards in a configuration on disk: the next load or start may find a file
-// cut off, and then has to know what is missing.
+// Stores the names of a configuration's security settings on disk, so that the next load or start
+// knows which ones are missing if it finds a truncated file.
 #pragma once
 
 #include <string>
@@ -18,7 +18,8 @@ class StoredGuards {
   convert::KnownGuards names() const;
   // Returns warnings about the file, each of them once.
   [[nodiscard]] std::vector<std::string> replace(convert::KnownGuards names);
-  // Adds the former guards back after a failed load, as servers of both configurations may run.
+  // Restores the former authentication settings' names after a failed load, as servers of both
+  // configurations may run.
   void add_replaced();
 
  private:

@@ -114,7 +114,7 @@ Task<Duration> time_for_stop(const RunOptions* options, const SelfMetrics* metri
     }
     if (is_any_stuck && clock->steady() < end) continue;
     if (!is_any_moving) break;
-    // A backend that is down uses up all the time that it gets.
+    // The wait is shorter if a backend is down, since that one would use up all of it.
     co_return is_any_stuck ? outgoing::GracePeriod::in_pod : time_max;
   }
   co_return Duration::zero();

@@ -32,8 +32,8 @@ class UnchosenStorage {
   int claim_ = -1;  // This descriptor locks the folder until the program takes its usual lock.
 };
 
-// Returns how long a stop may wait for the queues: in a pod its grace period, and elsewhere not at
-// all, unless nobody has chosen the storage and a backend is seen to take data.
+// Returns how long shutdown may wait for the queues to drain. In a pod, that is its grace period.
+// Elsewhere it is 0, unless the storage path is the default and a backend is accepting data.
 Task<Duration> time_for_stop(const RunOptions* options, const SelfMetrics* metrics, Clock* clock);
 
 }  // namespace alloy::app

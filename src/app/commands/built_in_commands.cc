@@ -42,8 +42,8 @@ const Flag* waiting_flag(const FlagSet& flags, const std::vector<std::string>& w
   return flag != nullptr && !takes_no_value(*flag) ? flag : nullptr;
 }
 
-// The last argument is the word being typed. Directives at the end, after cobra: 0 lets the shell
-// complete file names, 4 does not.
+// Completes the last argument, the word being typed. As in the cobra library, the output ends with
+// a directive: 0 lets the shell complete file names, 4 does not.
 Result<int> complete(const Invocation& call) {
   std::vector<std::string> words = call.arguments;
   if (words.empty()) return 1;

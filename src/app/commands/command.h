@@ -35,7 +35,7 @@ struct ArgumentCount {
 };
 
 struct Command {
-  std::string use;  // "run [flags] PATH": the first word is the name.
+  std::string use;  // The usage line, name first: "run [flags] PATH".
   std::vector<std::string> aliases;
   std::string summary;      // One line for the list of commands.
   std::string description;  // The command's help text; if it is empty, the summary is shown.
@@ -47,7 +47,7 @@ struct Command {
   std::vector<Command> subcommands;
   bool hidden = false;          // A hidden command isn't listed among the commands.
   bool parses_flags = true;     // If false, every argument is passed on unparsed.
-  bool usage_on_error = false;  // Prints the usage behind an error.
+  bool usage_on_error = false;  // Prints the usage after an error message.
   std::string version;          // Printed by --version; only set for the root command.
   // Unless it is long-running, a command that uses too much memory exits with
   // `status_without_memory` (command_watchdog.h).

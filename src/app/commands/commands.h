@@ -7,7 +7,7 @@
 
 namespace alloy::app {
 
-// The whole tree, for a program of this name (the last part of argv[0]).
+// Returns the tree of all commands. `program` is the last part of argv[0].
 Command root_command(std::string program);
 
 Command run_command();

@@ -31,7 +31,7 @@ struct Flag {
   std::string name;
   FlagTarget target;
   std::string usage;       // A sentence for the help.
-  char shorthand = '\0';   // One letter for `-x`.
+  char shorthand = '\0';   // The letter of the flag's short form, as in `-x`.
   std::string deprecated;  // The reason, if the flag is deprecated. Such a flag is not listed.
   bool required = false;
   // FlagSet fills in the following members.

@@ -75,7 +75,7 @@ int serve(lsp::Server& server, const bool& is_unheard) {
     if (count > 0 && events[1].revents != 0) break;
     has_work = server.work();
   }
-  // A client may close its end of the stream and still read the answers to its last questions.
+  // A client may close its end of the stream and still read the responses to its last requests.
   while (!is_unheard && server.work()) continue;
   return server.exit_status();
 }

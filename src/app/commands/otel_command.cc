@@ -70,7 +70,7 @@ Result<CollectorConfig> make_guarded_config(convert::otelcol::MergedSources merg
   return make_collector_config(merged, CollectorCheck::text);
 }
 
-// Returns whether the storage path moved into `folder`. Either may have an earlier run's data.
+// Returns whether the storage path moved into `folder`. Both may hold data from earlier starts.
 bool move_storage_into(const std::string& folder, const OtelOptions& options, RunOptions& run) {
   const std::string inside = folder + "/" + run.storage_path;
   const bool moves =

@@ -22,7 +22,8 @@ SupportBundleParts bundle_parts(const BundledProgram& program) {
       .runtime_flags = [program] { return describe_flags(program.options); },
       .sources =
           [program] {
-            // The text that `alloy otel` has made has the values of variables in it.
+            // The configuration that `alloy otel` generates contains the values of variables, so
+            // omit it.
             if (program.options.source.read) return NamedTexts();
             return masked_sources(program.controller->sources(),
                                   program.remote_controller->sources(), schema_of_block);

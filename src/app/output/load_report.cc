@@ -22,7 +22,7 @@ void print_diagnostics(const syntax::Diagnostics& diagnostics,
                        std::span<const syntax::SourcePointer> sources, Console& console) {
   // The excerpts are masked, because services and CI jobs print into logs that many can read.
   console.err(render_masked(diagnostics, sources, schema_of_block, colour_of(console)));
-  // Grafana Alloy ends the list on standard output.
+  // Like Grafana Alloy, end the list of errors with a newline on standard output.
   console.out("\n");
 }
 

@@ -189,7 +189,7 @@ class Masker {
     for (const Expression* part : syntax::parts_of(expression)) mask_declared_secrets(*part);
   }
 
-  // No part shows by itself that it is a password, so the parts are judged together.
+  // A password may only be recognisable in the whole URL, so all its parts are judged together.
   void mask_composed_urls(const Expression& expression, const Expressions& object_holders) {
     const bool composes = syntax::as<syntax::BinaryExpression>(expression) != nullptr ||
                           syntax::as<syntax::CallExpression>(expression) != nullptr;
@@ -329,7 +329,7 @@ class ExcerptMasker {
   size_t take_name(size_t begin) {
     size_t end = begin;
     while (end < text_.size() && is_part_of_name(text_[end])) ++end;
-    // A word behind a name is a value whose `=` is missing.
+    // A word directly after a name is treated as a value whose `=` is missing.
     is_in_secret_ |=
         !is_in_comment_ && last_sign_ == ' ' && !name_.contains('.') && is_secret_name_;
     const bool is_code = text_[end] == '(' || text_[end] == '[' ||
@@ -356,7 +356,8 @@ class ExcerptMasker {
     const bool lacks_sign = last_sign_ == ' ' && !is_label && is_secret_name_;
     is_in_secret_ |= lacks_sign;
     set_name(text_.substr(begin + 1, end - begin - 1));
-    // The parser takes such a value for a label, which its message quotes and corrects.
+    // Without "=", the parser takes a secret for a block label, and its error quotes it in these
+    // forms.
     if (lacks_sign && !is_in_comment_ && !name_.empty()) {
       const std::string escaped = alloy::quote(name_);
       quoted_words_.insert({escaped.substr(1, escaped.size() - 2), "`" + name_ + "`",

@@ -58,7 +58,7 @@ class ShortestEdits {
     if (edits < 0 || diagonal < -edits || diagonal > edits) return -1;
     return reached_[static_cast<size_t>(edits)][static_cast<size_t>(diagonal + edits) / 2];
   }
-  // Tells whether the best way to the diagonal ends with adding a line of `to`.
+  // Tells whether the shortest edit path to the diagonal ends with adding a line of `to`.
   bool comes_by_adding(int64_t edits, int64_t diagonal) const {
     return diagonal == -edits ||
            (diagonal != edits && reach(edits - 1, diagonal - 1) < reach(edits - 1, diagonal + 1));
@@ -110,7 +110,7 @@ class ShortestEdits {
 
   const Lines& from_;
   const Lines& to_;
-  std::vector<std::vector<int32_t>> reached_;  // Edits only reach every second diagonal.
+  std::vector<std::vector<int32_t>> reached_;  // Only every second diagonal is stored.
 };
 
 // Formats a hunk's range: "12,3", "12" for one line, or "11,0" for no lines after line 11.

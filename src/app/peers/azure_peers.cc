@@ -11,10 +11,10 @@ namespace {
 
 constexpr std::string_view management = "https://management.azure.com";
 
-// The URL lists the interfaces. With a tag name, only those with the tag count.
+// Selects Azure network interfaces: those that the URL lists, filtered by a tag if one is named.
 struct Wanted {
   std::string url;
-  std::string tag_name;  // If it is empty, all interfaces count.
+  std::string tag_name;  // If empty, interfaces aren't filtered by tag.
   std::string tag_value;
 };
 

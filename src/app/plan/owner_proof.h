@@ -15,11 +15,11 @@ namespace alloy::app::plan {
 inline constexpr std::string_view proof_path = "/-/reload/proof";
 void add_proof_route(HttpRouter& router, const std::string& storage_path);
 
-// Blocks.
+// Tells whether the request proves that its sender owns the storage folder. Blocks.
 bool is_from_owner(const std::string& storage_path, std::string_view body);
 
 inline constexpr std::string_view answer_in_folder_key = "answer_in_folder";
-// Blocks. Consumes the proof, and writes the answer to a file that only the owner can read.
+// Consumes the proof of ownership, and writes the answer to an owner-only file. The call blocks.
 Result<> leave_answer(const std::string& storage_path, std::string_view body,
                       std::string_view answer);
 

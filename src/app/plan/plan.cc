@@ -141,7 +141,7 @@ std::vector<std::string> orphans_of(const std::string& id, const Running& runnin
       if (other == id) own.push_back({key, {}});
     }
   }
-  // A destination that another component gives up isn't a new address or token of this one.
+  // A destination that another component drops isn't this component's new address or token.
   for (const auto& [other, component] : running) {
     const auto effect = effects.find(other);
     if (other == id || effect == effects.end()) continue;
@@ -301,7 +301,8 @@ class ShownIds {
 
   const Settings& before_;
   const Settings& after_;
-  std::map<std::string, std::map<std::string, size_t>> numbers_;  // Keyed by foreach and item.
+  // Keyed by foreach block and item.
+  std::map<std::string, std::map<std::string, size_t>> numbers_;
 };
 
 }  // namespace

@@ -16,9 +16,9 @@ namespace alloy::app::plan {
 struct RunningComponent {
   bool has_ended = false;
   uint64_t waiting_items = 0;
-  std::set<std::string> reader_keys;  // They identify the destinations of the component's queues.
+  std::set<std::string> reader_keys;  // Identify the destinations of its queues.
 };
-using Running = std::map<std::string, RunningComponent>;  // The key is the global id.
+using Running = std::map<std::string, RunningComponent>;  // Keyed by global component id.
 
 struct ChangedArgument {
   std::string path;

@@ -116,7 +116,7 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
   if (budget.is_spent()) return too_much_work(budget.refusal());
   if (!sketched && sketched.error().kind() == ErrorKind::full)
     return too_much_work(sketched.error().message());
-  // If the owner asks, preparing the reload finds these mistakes instead.
+  // For the instance's owner, the reload's preparation reports these mistakes instead.
   if (asker != Asker::owner && !sketched)
     return fail("the configuration has mistakes:\n" + sketched.error().message());
   if (asker != Asker::owner)

@@ -21,7 +21,7 @@ inline constexpr pages::ClientEvaluations::Rules plan_rules = {
     .body_bytes_max = 8 << 20};
 
 struct PlanContext {
-  const std::unique_ptr<runtime::Controller>& controller;  // It is set before the first request.
+  const std::unique_ptr<runtime::Controller>& controller;  // Set before the first request.
   FindSchema find_schema;
   runtime::ValidateOptions validation;
   std::string storage_path;
@@ -36,7 +36,7 @@ enum class Asker : bool { anybody, owner };
 using OwnerWork = Result<net::ServerResponse> (*)(pages::ClientEvaluations::Text text, Asker asker,
                                                   const PlanContext& context,
                                                   EvaluationBudget& budget);
-// Sends the answer to the owner's command through the storage folder (owner_proof.h).
+// Answers a command of the program's own user through the storage folder (owner_proof.h).
 net::Handler owner_handler(const PlanContext& context, const pages::ClientEvaluations& evaluations,
                            OwnerWork work);
 

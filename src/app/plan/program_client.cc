@@ -58,10 +58,10 @@ Result<JsonDocument> ProgramClient::post(std::string_view path, pages::JsonWrite
     // A failure is tolerated, because earlier releases don't have this route.
     const auto place = fetch_object(*executor, *client, {.url = url + std::string(proof_path)});
     const std::string_view folder = place ? place->root()["folder"].text() : "";
-    // A zero byte would cut the proof's name off, and so let the server name any file.
+    // A zero byte would truncate the path of the proof file, letting the server name any file.
     if (folder.starts_with('/') && !folder.contains('\0')) proof.emplace(folder, body);
   }
-  // A prepared reload waits for servers as long as the real one would.
+  // Preparing a reload may wait for servers as long as a real reload, hence the long timeout.
   const Duration timeout = proof ? std::chrono::minutes(15) : net::Request().timeout;
   return fetch_object(*executor, *client,
                       {.method = "POST",

@@ -15,7 +15,7 @@ struct ProgramClient {
   std::string endpoint;
   net::BasicAuth login = {};
   net::TlsClientOptions tls = {};
-  bool omits_proof = false;  // See owner_proof.h.
+  bool omits_proof = false;  // Don't prove ownership of the storage (owner_proof.h).
 
   // The flags point into this object.
   FlagSet flags();

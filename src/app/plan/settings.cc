@@ -82,7 +82,7 @@ class Flattener {
   }
 
  private:
-  using Counts = std::map<std::string_view, size_t>;  // How many blocks each field has had.
+  using Counts = std::map<std::string_view, size_t>;  // The number of blocks seen so far per field.
 
   void add_block(const BlockStatement& inner, std::string_view label, const Place& place,
                  Counts& counts) {

@@ -1,5 +1,5 @@
-// The words of a plan: each block of a sketch (runtime/sketch/sketch.h), with its arguments as a
-// flat list of texts that show no secret.
+// Describes each block of a planned configuration (runtime/sketch/sketch.h), with its arguments as
+// a flat list of texts that show no secret.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ struct Setting {
 struct BlockSettings {
   std::string name;                         // For example "loki.write".
   std::map<std::string, Setting> settings;  // The key is a path: "endpoint[0].url".
-  bool has_hidden_components = false;       // See SketchedBlock.
+  bool has_hidden_components = false;       // Some components are only known at run time.
   bool has_items_from_environment = false;  // A foreach's items depend on the environment.
 };
 

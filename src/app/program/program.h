@@ -142,10 +142,10 @@ class Program {
   HttpService http_ = make_http_service();
   ServiceBlocks blocks_{http_, live_debugging_, logger_};
   std::atomic<bool> has_loaded_ = false;
-  SerialMutex storing_server_block_;                      // Two reloads may end at the same time.
-  StoredGuards converted_guards_{options_.storage_path};  // Guards for --config.format.
+  SerialMutex storing_server_block_;                      // Two reloads may finish concurrently.
+  StoredGuards converted_guards_{options_.storage_path};  // Access settings for --config.format.
   runtime::ModuleLock module_lock_;
-  runtime::ModuleLock remote_module_lock_;  // This lock allows any module.
+  runtime::ModuleLock remote_module_lock_;  // Never enforced, so it allows any module.
   Services services_;
   std::unique_ptr<runtime::Controller> remote_controller_;  // Runs the remote configuration.
   std::unique_ptr<remotecfg::Service> remotecfg_;

@@ -31,7 +31,7 @@ Task<LoadResult> Program::load(Program* self) {
     mask(failure.message);
     mask_messages(failure.diagnostics, mask);
   }
-  // The values of references are hidden here, unless `restate` has already done that.
+  // Values of ${...} references are masked in errors here, unless `restate` has done that.
   if (!loaded && self->references_ != nullptr && !self->options_.source.restate) {
     const auto mask = [&](std::string& text) { text = self->references_->apply_within(text); };
     mask(loaded.error().message);

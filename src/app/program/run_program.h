@@ -14,7 +14,7 @@ namespace alloy::app {
 
 // Work that ends by itself, for commands that need running components.
 struct OneShotRun {
-  runtime::ConfigSource source;   // It replaces the configuration files.
+  runtime::ConfigSource source;   // Used instead of the configuration files.
   std::function<bool()> is_done;  // This callback is polled, and may block.
 };
 

@@ -343,7 +343,7 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
     } else if (is_loaded_) {
       postpone(*connection, std::move(content));
     } else {
-      // Nothing runs, so the next poll has to try again: the server sends it once more.
+      // No configuration runs, so forget the hash to make the server resend it at the next poll.
       conversation.hash.clear();
       conversation.received.clear();
     }
@@ -358,7 +358,7 @@ Task<> Service::use(std::shared_ptr<Connection> connection, std::string content)
   keep(*connection);
 }
 
-// The controller has kept the former configuration. Further attempts don't disturb that either.
+// Handles a rejected configuration. The former one keeps running, also during further attempts.
 void Service::refuse(Connection& connection, std::string content, const Error& why) {
   Conversation& conversation = *connection.conversation;
   std::string hash = short_hash(content);

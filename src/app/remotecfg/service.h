@@ -48,7 +48,7 @@ struct ServiceOptions {
   const Services& services;
   std::string storage_path;
   std::string module_path;        // The module path of the program's own configuration.
-  bool keeps_on_failure = false;  // This matches the controller's setting.
+  bool keeps_on_failure = false;  // A failed load keeps the old configuration.
 };
 
 class Service final : public runtime::ConfiguredService {
@@ -72,7 +72,7 @@ class Service final : public runtime::ConfiguredService {
 
     MetricRegistry& registry;
     std::optional<std::string> hash;  // The label of remotecfg_hash, if a configuration runs.
-    std::string refused_hash;         // The label of remotecfg_refused_hash, or empty.
+    std::string refused_hash;         // The hash of a refused configuration, or empty.
     Gauge& successful;
     Gauge& not_modified;
     Gauge& success_time;
@@ -108,7 +108,7 @@ class Service final : public runtime::ConfiguredService {
     Client client;
     Duration poll_frequency{};
     std::string cache_path;
-    // The conversation is kept as long as the URL and the collector's id stay the same.
+    // The state of the exchange with the server, kept while the URL and collector id are unchanged.
     std::shared_ptr<Conversation> conversation;
     StopSource abandoned;  // Cancels calls when the program stops or the server is replaced.
     bool is_registered = false;

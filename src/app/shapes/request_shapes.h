@@ -21,13 +21,13 @@ struct RequestShape {
   std::string name;  // Such as "traces 1.2.2.11": the field numbers down to the repeated field.
   otlp::Signal signal;
   std::string encoded;
-  bool is_alike = false;  // Another shape has its many attributes in a more typical place.
+  bool is_alike = false;  // Another shape tests many attributes in a more typical field.
 };
 
 struct ShapeSize {
   size_t text_bytes = 0;
   size_t parts = 0;
-  bool has_shared_key = false;  // All attributes include "k", which arguments can name.
+  bool has_shared_key = false;  // All attribute maps have the key "k", for arguments to use.
 };
 
 class RequestShapes {
@@ -118,7 +118,7 @@ class RequestShapes {
     }
     if (message == resource) {
       out.text(1, attribute("service.name", text_of(0, is_long)));
-      out.text(1, attribute("loki.format", "logfmt"));  // Only this format repeats keys.
+      out.text(1, attribute("loki.format", "logfmt"));  // Only logfmt repeats attribute keys.
     }
     return out.bytes();
   }
@@ -159,7 +159,7 @@ class RequestShapes {
     const Shape field = otlp::field_table::fields_of[message][number];
     if (field == text) out.text(number, text_of(index, is_long));
     if (field == varint)
-      out.number(number, 2);  // A temporality is cumulative, and a point has a value.
+      out.number(number, 2);  // 2 means cumulative as a temporality, and gives a point a value.
     if (field == packed_varint) out.text(number, std::string(buckets, '\0'));
     if (field == fixed64) out.fixed64(number, fixed_number(message, number, index));
     if (field == binary) {

@@ -1,5 +1,4 @@
-// For tests: the arguments with which each component that takes OTLP is given the shapes of
-// requests.
+// For tests: the arguments of each OTLP component when it is fed requests of various shapes.
 #pragma once
 
 #include <map>

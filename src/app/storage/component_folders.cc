@@ -44,7 +44,7 @@ void add_component_folders(const fs::path& storage, const fs::path& below,
   }
 }
 
-// The note names the folder of a queue that is in an otelcol.storage.file.
+// The file `note` names the folder of a queue that is kept in an otelcol.storage.file.
 void add_queues_elsewhere(const fs::path& note, const std::string& own, FolderContents& contents) {
   const auto folder = read_file(note);
   if (!folder || folder->empty() || folder->starts_with(own) || own.starts_with(*folder)) return;

@@ -44,7 +44,7 @@ Result<FolderContents> inspect_folder(const std::string& path);
 Result<> remove_queues_elsewhere(const std::string& path);
 // Removes the folder of a component, and those of its modules if nothing else is in them.
 Result<> remove_component_folder(const std::string& storage_path, const std::string& folder);
-// Removes only the folder and what is in it.
+// Removes the folder and its content, but no parent folders.
 Result<> remove_folder(const std::string& path);
 
 }  // namespace alloy::app

@@ -16,7 +16,7 @@ constexpr Duration owner_may_come = 50s;
 // A renamed component takes over its backlog when it begins to run, which is soon after the load.
 constexpr Duration settling_time_max = 5s;
 
-// A crash note outlives its request, because a source may still have a copy of the request.
+// A crash record is kept for a day after its request is gone, since a source may still have a copy.
 void expire_crash_notes(const std::string& folder) {
   const auto oldest = std::chrono::file_clock::now() - 24h;
   std::error_code problem;

@@ -32,7 +32,7 @@ class UnownedFolders {
 
   explicit UnownedFolders(Options options);
 
-  // Looks at once, after each load, and once a minute for what modules leave behind.
+  // Scans for unowned folders at the start, after each load, and each minute (for modules).
   Task<> run(AnyExecutor blocking, StopToken stop);
   void configuration_loaded() { loaded_.notify(); }
 
@@ -42,7 +42,7 @@ class UnownedFolders {
  private:
   struct Unowned {
     SteadyTime since;
-    uint64_t stamp = 0;  // See folder_stamp().
+    uint64_t stamp = 0;  // Changes when the folder does; see folder_stamp().
     uint64_t waiting_items = 0;
     bool is_empty = false;
   };

@@ -27,7 +27,7 @@ size_t edit_distance(std::string_view from, std::string_view to, size_t most) {
     to.remove_suffix(1);
   }
   using Row = std::array<size_t, 2 * name_bytes_max>;
-  Row rows[3];  // Line i of the table is rows[i % 3].
+  Row rows[3];  // Row i of the edit distance table is rows[i % 3].
   std::iota(rows[0].begin(), rows[0].begin() + to.size() + 1, size_t{0});
   for (size_t i = 1; i <= from.size(); ++i) {
     Row& row = rows[i % 3];
@@ -42,7 +42,7 @@ size_t edit_distance(std::string_view from, std::string_view to, size_t most) {
         row[j] = std::min(row[j], before_last[j - 2] + 1);
       least = std::min(least, row[j]);
     }
-    // The margin of one allows for a swap, which builds on the previous row at a cost of one.
+    // Allow one more, since swapping two letters builds on the previous row at a cost of one.
     if (least > most + 1) return least;
   }
   return rows[from.size() % 3][to.size()];

@@ -15,7 +15,7 @@ enum class Dialect : unsigned char { prometheus, open_metrics };
 enum class OddNames : unsigned char { kept, escaped, quoted };
 enum class NameOf : unsigned char { metric, label };
 
-// Puts an underscore in place of each character that Prometheus 2 doesn't allow there.
+// Replaces each character that Prometheus 2 doesn't allow in such a name with an underscore.
 std::string escape_name(std::string_view name, NameOf what);
 std::string written_name(std::string_view name, NameOf what, OddNames odd_names);
 // Returns the text escaped for use between double quotes.

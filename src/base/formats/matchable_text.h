@@ -17,8 +17,7 @@ class MatchableText {
 
   // Returns the valid UTF-8 to search in, which is the original text if that is valid.
   std::string_view view() const { return view_; }
-  // Returns the part of the text that corresponds to a part of view(). It has no data if there is
-  // none.
+  // Maps a part of view() back to the original text. A null view stays null.
   std::string_view original(std::string_view piece) const {
     return is_repaired() && piece.data() != nullptr ? find_original(piece) : piece;
   }

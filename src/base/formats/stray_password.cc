@@ -19,8 +19,8 @@ bool begins_with_host(std::string_view url) {
          (colon + 1 < host.size() && std::ranges::all_of(host.substr(colon + 1), ascii::is_digit));
 }
 
-// In "db://ann:p@s/word@host/name", the password goes on behind what passes for the host. A real
-// name of a database has no address behind an "@", and a parameter has a "=" before it.
+// In "db://ann:p@s/word@host/name", the password continues after what a parser takes for the host.
+// A real database name has no "@" followed by an address, and a parameter has a "=" before it.
 std::string with_whole_password(std::string_view url) {
   const size_t scheme = url.find("://");
   const size_t at = url.rfind('@');
@@ -68,13 +68,13 @@ std::string without_stray_password(std::string_view name) {
 std::string without_stray_host(std::string_view url) {
   const size_t at = url.rfind('@');
   if (at == url.npos || !begins_with_host(url)) return with_whole_password(url);
-  // Behind a separator, a longer name counts too, such as "trustStorePassword".
+  // After a separator, a password setting may have a longer name, such as "trustStorePassword".
   const std::string_view login = url.substr(0, std::min(at, url.find('?')));
   const size_t separator = std::min(login.find_first_of(between_settings), login.size());
   if (find_password_setting(login, between_settings) == url.npos &&
       find_password_setting(login.substr(separator), "") == url.npos)
     return with_whole_password(url);
-  return std::string(url.substr(0, at + 1)) + "xxxxx.invalid";  // No resolver knows this domain.
+  return std::string(url.substr(0, at + 1)) + "xxxxx.invalid";  // ".invalid" never resolves.
 }
 
 }  // namespace alloy

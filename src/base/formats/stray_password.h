@@ -12,7 +12,7 @@ namespace alloy {
 // a longer name, such as "sslpassword".
 size_t find_password_setting(std::string_view text, std::string_view separators);
 
-// Replaces all that follows such a setting. No real host, user or database has one in its name.
+// Masks all that follows a password setting, which no real host, user or database name contains.
 std::string without_stray_password(std::string_view name);
 
 // Replaces what follows an "@" in a password setting, which a URL parser would take for the host.

@@ -26,13 +26,13 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   // Work counts as runaway if the process grows by more than `growth_bytes_max` before it waits.
   CrashNote(std::string folder, uint64_t id, uint64_t growth_bytes_max);
 
-  // Returns how many earlier processes this work has ended.
+  // Returns how many earlier processes have crashed during this work.
   uint64_t crashes() const { return crashes_; }
   // Resets the count after the work has succeeded, since the earlier crashes had another cause.
   void clear() const;
 
   void watch(std::move_only_function<void()> work) const;
-  // Makes a crash from now on add this much to the count instead of 1.
+  // From now on, a crash adds `weight` to the crash count instead of 1.
   void set_weight(uint64_t weight) { weight_ = weight; }
   // Returns an executor that watches a coroutine while it runs, but not while it is suspended.
   static AnyExecutor watching(const std::shared_ptr<const CrashNote>& note, AnyExecutor strand);
@@ -50,8 +50,8 @@ class CrashNote : public std::enable_shared_from_this<CrashNote> {
   std::atomic<uint64_t> weight_ = 1;
 };
 
-// The CrashNotes of the work that brought a piece of data. Inside DeferredWork::run(), they keep a
-// crash from being blamed on the component's other data.
+// The crash counters (CrashNote) of the work that produced a piece of data. Inside
+// DeferredWork::run(), they keep a crash from being blamed on the component's other data.
 class Suspects {
  public:
   static Suspects of_this_thread();

@@ -81,12 +81,12 @@ bool is_remote(int descriptor) {
     case 0x6969:      // NFS
     case 0x517b:      // SMB
     case 0xff534d42:  // CIFS
-    case 0xfe534d42:  // SMB2
+    case 0xfe534d42:  // SMB2 (Windows shares)
     case 0x65735546:  // FUSE
     case 0x01021997:  // 9P
     case 0x00c36400:  // Ceph
-    case 0x5346414f:  // AFS
-    case 0x47504653:  // GPFS
+    case 0x5346414f:  // AFS (Andrew File System)
+    case 0x47504653:  // GPFS (IBM's cluster file system)
     case 0x0bd00bd0:  // Lustre
       return true;
     default:

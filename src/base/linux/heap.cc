@@ -14,8 +14,8 @@ int64_t heap_block_bytes(void* block) { return static_cast<int64_t>(::malloc_usa
 void trim_heap() { ::malloc_trim(0); }
 
 void limit_free_heap() {
-  // The C library raises both limits by itself after large blocks, the first one to 64 MiB. Each
-  // arena except the main one then keeps that much at its end, where malloc_trim() doesn't look.
+  // After large allocations, glibc raises its trim threshold (up to 64 MiB) and its mmap threshold.
+  // Each arena but the main one then keeps that much at its end, out of malloc_trim()'s reach.
   ::mallopt(M_TRIM_THRESHOLD, 4 << 20);
   // A huge block, as for a very long line, would stay with the arena of each thread that had one.
   ::mallopt(M_MMAP_THRESHOLD, 8 << 20);

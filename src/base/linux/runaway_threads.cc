@@ -63,7 +63,7 @@ Duration RunawayThreads::longest_run() {
     if (!stat || !waits) continue;
     const Run now{ticks_in(*stat), *waits, *waits, real_clock().steady()};
     Run& run = runs_.try_emplace(thread->path(), now).first->second;
-    // The time in a write counts from the last check that found the thread not blocked.
+    // Time spent blocked in write() counts from the last check that found the thread unblocked.
     if (std::exchange(run.last_waits, *waits) != *waits ||
         !waits_for_reader(thread->path(), status))
       run.unblocked_at = now.unblocked_at;

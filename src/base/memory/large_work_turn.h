@@ -11,10 +11,12 @@
 
 namespace alloy {
 
-// Unlike a MemoryTurn, this turn blocks no thread and may live across a co_await.
+// Holds the right to do memory-heavy work. Unlike MemoryTurn, it blocks no thread and may span a
+// co_await.
 class LargeWorkTurn {
  public:
-  // A turn expires, so that nobody waits long for the backend of another sender.
+  // The exclusive right to do large work expires, so nobody waits long for another sender's
+  // backend.
   static constexpr Duration length_max = 3s;
 
   LargeWorkTurn() = default;
@@ -22,13 +24,13 @@ class LargeWorkTurn {
   LargeWorkTurn(const LargeWorkTurn&) = delete;
   LargeWorkTurn& operator=(const LargeWorkTurn&) = delete;
 
-  // The budget is null without a limit.
+  // Tells whether a request is large for the memory limit. `memory` is null without a limit.
   static bool is_needed(const MemoryBudget* memory, uint64_t request_bytes) {
     constexpr uint64_t request_bytes_min = 4 << 20;
     return memory != nullptr && memory->limit() > 0 &&
            request_bytes > std::max(memory->limit() / 32, request_bytes_min);
   }
-  // Tries to take the turn. Returns false while another sender has it.
+  // Tries to become the one sender that may do large work. Returns false while another one is.
   [[nodiscard]] bool try_take() {
     const SteadyTime now = real_clock().steady();
     SteadyTime until = taken_until_;

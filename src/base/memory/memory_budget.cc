@@ -8,7 +8,7 @@ namespace {
 
 constexpr Duration measured_every = 10ms;
 
-// Percent of the limit at which a level begins, and below which it has ended.
+// The percentages of the limit at which a memory pressure level begins and ends.
 struct Bounds {
   uint64_t begin;
   uint64_t end;

@@ -23,7 +23,7 @@ namespace alloy {
 // The levels are ordered by rising memory use.
 enum class MemoryLevel : unsigned char {
   plenty,
-  tight,  // Caches are given back.
+  tight,  // Caches are freed.
   high,   // Pushes are refused, so their senders keep the data.
   full,   // Nothing new is scraped, log sources wait.
   over,   // Scrapes that are being read are cancelled.

@@ -17,7 +17,7 @@ constexpr int64_t unasked_bytes = 4 << 20;
 constexpr int64_t step_bytes = 1 << 20;
 // The components behind a receiver take up to this many times the size of an ordinary request.
 constexpr uint64_t later_growth = 32;
-// A program without work takes less than this, also after it has been busy.
+// An idle program uses less memory than this, even after it has been busy.
 constexpr int64_t idle_bytes_max = 32 << 20;
 // The wait is limited, since a request that gives up may need a lock that a waiting one holds.
 constexpr std::chrono::milliseconds leaving_timeout{250};
@@ -183,8 +183,8 @@ bool MemoryClaim::fits(size_t bytes) {
   return false;
 }
 
-// Destructors and libraries make small allocations in places that no exception may leave. So the
-// smaller an allocation is, the longer the work has to notice by its budget that it must give up.
+// Destructors and libraries make small allocations where no exception may be thrown. So small
+// allocations may exceed the limit further, which gives the work time to give up by itself.
 void MemoryClaim::interrupt(size_t bytes) const {
   constexpr size_t small_bytes_max = 32 << 10;
   const int64_t reserve = bytes <= small_bytes_max ? 8 * step_bytes : step_bytes;

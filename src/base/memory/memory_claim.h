@@ -36,7 +36,7 @@ class MemoryClaim {
     std::function<void()> trim;  // Returns freed memory to the system.
   };
   static const Process& this_process();
-  // Sets how much resident memory is free for new series. this_process() doesn't count it.
+  // Sets how much resident memory new series can reuse. this_process() doesn't count it as used.
   static void set_reusable_bytes(uint64_t bytes);
 
   // `process` must outlive the claim. `arrived_bytes` of the request were read before the claim.
@@ -59,7 +59,7 @@ class MemoryClaim {
     MemoryClaim* const outer_;
   };
 
-  // Ends the claim. Scopes that are left, or come later, have no effect.
+  // Ends the claim. Scopes that are still open, or are opened later, have no effect.
   Verdict finish();
 
   // The remaining functions apply to the claim of the thread, and do nothing without one.
@@ -67,9 +67,9 @@ class MemoryClaim {
   // Lets allocations throw Interrupted, at most until the Scope ends.
   static void allow_interruption();
   static void forbid_interruption();
-  // The work is about to pass on what it has made. This throws if the claim has been refused.
+  // Call this before the work passes on its result. It throws if the memory claim was refused.
   static void hand_over();
-  // No allocation is interrupted while this lives.
+  // While a Shield exists, allocations don't throw Interrupted.
   class Shield {
    public:
     Shield() : was_interruptible_(is_set() && std::exchange(current_->is_interruptible_, false)) {}
@@ -126,7 +126,7 @@ class MemoryClaim {
   uint32_t questions_ = 0;
   Verdict verdict_ = Verdict::granted;
   bool is_interruptible_ = false;
-  bool is_leaving_ = false;   // Other claims wait for the memory of this one.
+  bool is_leaving_ = false;   // Other claims wait for this one to free its memory.
   bool is_finished_ = false;  // Allocations are no longer refused.
 };
 

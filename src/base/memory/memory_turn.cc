@@ -17,7 +17,7 @@ constexpr Duration computing_min = std::chrono::milliseconds(100);
 struct TurnState {
   Mutex mutex;
   ConditionVariable changed;
-  uint64_t bytes GUARDED_BY(mutex) = 0;  // The sum of the turns that are held.
+  uint64_t bytes GUARDED_BY(mutex) = 0;  // The memory that all threads have reserved.
   uint64_t next_number GUARDED_BY(mutex) = 0;
   uint64_t first_in_line GUARDED_BY(mutex) = 0;
   std::vector<clockid_t> threads GUARDED_BY(mutex);  // Threads that hold or await a turn.
@@ -43,7 +43,7 @@ MemoryTurn::MemoryTurn(Need need) : bytes_(need.bytes) {
   TurnState& turns = turn_state();
   const MutexLock lock(turns.mutex);
   if (bytes_of_thread == 0) turns.threads.push_back(cpu_clock_of_thread());
-  // Two threads that both ask for a further turn would otherwise wait for each other.
+  // Release this thread's reservation while it waits, or two threads asking for more deadlock.
   turns.bytes -= bytes_of_thread;
   if (bytes_of_thread > 0) turns.changed.notify_all();
   bytes_of_thread += bytes_;

@@ -6,20 +6,20 @@
 
 namespace alloy {
 
-// A turn belongs to its thread, so it must not live across a co_await. A thread may have several.
+// A memory reservation belongs to its thread, which may hold several. Don't keep it over co_await.
 class MemoryTurn {
  public:
-  // Work that takes less than this fraction of the memory limit needs no turn.
+  // Work that needs less than 1/32 of the memory limit doesn't have to queue.
   static constexpr uint64_t limit_fraction = 32;
 
   struct Need {
     uint64_t bytes = 0;
-    uint64_t room_bytes = 0;  // The turns of all threads may take this much together.
+    uint64_t room_bytes = 0;  // The memory that all threads together may reserve.
   };
-  // Work with this need runs alone.
+  // Work that requests this much memory runs with no other work beside it.
   static constexpr Need exclusive = {.bytes = uint64_t{1} << 48, .room_bytes = 0};
 
-  // Waits for the threads that have asked earlier. Work that is alone always gets its turn.
+  // Waits for memory behind the threads that asked earlier. Work that is alone always proceeds.
   explicit MemoryTurn(Need need);
   ~MemoryTurn();
   MemoryTurn(const MemoryTurn&) = delete;

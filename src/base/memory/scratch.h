@@ -20,7 +20,7 @@ class Scratch {
   Scratch(const Scratch&) = delete;
   Scratch& operator=(const Scratch&) = delete;
 
-  // Everything handed out so far becomes invalid. Unusually much memory goes back to the system.
+  // Invalidates all allocations. An unusually large amount of memory is returned to the system.
   void reset() {
     if (blocks_.size() > 1 || bytes_ > kept_max) {
       const size_t total = bytes_;

@@ -1,5 +1,5 @@
-// Decides how many targets a component takes on. Each keeps memory for as long as it is there, so
-// those that don't fit under the memory limit wait.
+// Decides how many targets a component accepts. Each target permanently uses memory, so those that
+// don't fit under the memory limit wait.
 #pragma once
 
 #include <algorithm>
@@ -29,11 +29,11 @@ class TargetRoom {
     free_ = free_beside(present);
     waiting_ = 0;
   }
-  // Shortens the pass if its targets have taken more memory than was expected.
+  // Admits fewer further targets if those admitted so far took more memory than expected.
   void look_again(size_t present) {
     if (free_ > 0) free_ = std::min(free_, free_beside(present));
   }
-  // Tells whether one more target may be added in this pass.
+  // Tells whether there is memory for one more target in this round.
   [[nodiscard]] bool admit() {
     if (free_ == 0) {
       ++waiting_;
@@ -44,13 +44,13 @@ class TargetRoom {
   }
   size_t waiting() const { return waiting_; }
   bool has_room(size_t present) const { return free_beside(present) > 0; }
-  // A pass over many targets is only worthwhile if it can admit a fair part of them.
+  // Tells whether memory suffices for enough waiting targets to justify scanning all of them.
   bool is_worth_a_pass(size_t present) const {
     return waiting_ > 0 && free_beside(present) >= std::min(waiting_, 1 + present / 32);
   }
 
-  // Runs `pass` if that is worth it, and otherwise `count_missed` once in each `interval`. Returns
-  // the time of the next call.
+  // Calls `pass` if enough memory is free for waiting targets, and otherwise `count_missed` once
+  // per `interval`. Returns when to call this function again.
   template <class Pass, class Count>
   SteadyTime look_after_waiting(const Clock& clock, size_t present, Duration interval, Pass pass,
                                 Count count_missed) {
@@ -67,8 +67,8 @@ class TargetRoom {
   }
 
  private:
-  // A few targets, and those that replace others, are always admitted. Beyond them, a pass takes
-  // only half of the free memory, since other components see the same memory.
+  // A few targets, and those that replace others, are always admitted. Further ones may take only
+  // half of the free memory per update, since other components see the same memory.
   size_t free_beside(size_t present) const {
     const uint64_t limit = program_memory_limit();
     if (limit == 0) return SIZE_MAX;

@@ -12,7 +12,7 @@ namespace alloy {
 
 struct Command {
   std::string line;                              // /bin/sh runs this command line.
-  std::map<std::string, std::string> variables;  // These extend or override the environment.
+  std::map<std::string, std::string> variables;  // Extra or overriding environment variables.
   Duration timeout = std::chrono::minutes(1);
   size_t output_bytes_max = size_t{1} << 20;
 };

@@ -16,7 +16,7 @@ inline int open_output(const std::string& path, int flags, mode_t permissions) {
   return file;
 }
 
-// A pipe keeps the lines until a reader comes, and loses them if none does.
+// Opens a log file or pipe. A pipe buffers lines until a reader opens it, or else loses them.
 inline int open_log_output(const std::string& path, mode_t permissions) {
   const int file = open_output(path, 0, permissions);
   return file >= 0 || errno != ENXIO ? file : ::open(path.c_str(), O_RDWR | O_CLOEXEC);

@@ -13,7 +13,7 @@ class ThreadShortage {
     ASSERT(pthread_getattr_default_np(&usual_) == 0);
     pthread_attr_t huge;
     ASSERT(pthread_attr_init(&huge) == 0);
-    // This stack size exceeds the address space.
+    // This stack size exceeds the address space, so creating any thread fails.
     ASSERT(pthread_attr_setstacksize(&huge, size_t{1} << 50) == 0);
     ASSERT(pthread_setattr_default_np(&huge) == 0);
     pthread_attr_destroy(&huge);

@@ -8,7 +8,7 @@
 
 namespace alloy {
 
-// Returns at least 1.
+// Returns the number of CPU cores that the process may use, at least 1.
 inline unsigned usable_cores() {
   cpu_set_t cores;
   if (sched_getaffinity(0, sizeof cores, &cores) == 0)

@@ -61,7 +61,7 @@ bool is_digit(std::string_view text, size_t place) {
 }
 
 struct Found {
-  size_t skip = 0;  // The number of literal bytes that precede the element.
+  size_t skip = 0;  // The literal bytes before the next layout element.
   size_t size = 0;
   Element element = Element::none;
   uint8_t digits = 0;

@@ -95,7 +95,7 @@ size_t abbreviation_size(std::string_view text) {
   return upper == 3 ? 3 : 0;
 }
 
-// Leading blanks in the layout match any number of them in the text, but not something else.
+// Leading blanks in the layout match any number of blanks in the text, but nothing else.
 bool skip_prefix(std::string_view prefix, std::string_view& text) {
   while (!prefix.empty()) {
     if (prefix[0] == ' ') {
@@ -233,7 +233,7 @@ std::string_view TimeLayout::parse_clock(const Part& part, Element next, std::st
       text.remove_prefix(size);
       return fine;
     }
-    default: {  // The element is fraction_nines, which the text may omit.
+    default: {  // A fraction such as ".999", which the text may omit.
       if (text.size() < 2 || (text[0] != '.' && text[0] != ',') || !is_layout_digit(text, 1))
         return fine;
       size_t end = 2;

@@ -38,7 +38,7 @@ class BitWriter {
 class Dictionary {
  public:
   void clear() { slots_.fill(0); }
-  // 0 if the pair has no code yet.
+  // Returns the code of `prefix` followed by `byte`, or 0 if there is none yet.
   unsigned find(unsigned prefix, unsigned char byte) const {
     return slots_[probe(key(prefix, byte))] & 0xFFF;
   }
@@ -110,7 +110,7 @@ Result<std::string> lzw_decompress(std::string_view input, size_t output_max) {
   uint64_t pending = 0;
   unsigned bits = 0;
   unsigned width = literal_bits + 1;
-  unsigned next = end_code;  // One below the number of the next entry.
+  unsigned next = end_code;  // The next dictionary entry gets this code plus one.
   constexpr unsigned none = ~0u;
   unsigned previous = none;
 

@@ -21,7 +21,7 @@ bool versions_make_sense(std::string_view versions) {
   return versions.size() == protocol_versions.size() && min != 0 && max != 0 && min <= max;
 }
 
-// A node that is accused may have been cut off, and then its suspects had no chance to object.
+// If this node is suspected, it may have been cut off, so nodes that it suspects couldn't refute.
 void restart_all(auto& suspicions, SteadyTime now) {
   for (auto& [name, suspicion] : suspicions) suspicion.start = now;
 }
@@ -240,7 +240,7 @@ PushPull Membership::local_state(bool join, std::string user_state) const {
   return out;
 }
 
-// Every node's current versions have to lie in what all living nodes understand.
+// Checks that every node's protocol versions are within the range all live nodes support.
 Result<> Membership::check_versions(const PushPull& remote) const {
   struct Range {
     std::string_view what;

@@ -80,7 +80,7 @@ class Membership {
   // either, the node there is dead. This is much faster than waiting for responses, which may only
   // be late.
   void on_refused(const Address& address, SteadyTime now);
-  // Does everything that is due, and tells when to come again.
+  // Does all work that is due, and returns the time at which to call it again.
   SteadyTime tick(SteadyTime now);
 
   // Returns this node's state for a push/pull exchange.
@@ -124,7 +124,7 @@ class Membership {
     SuspicionTimes times;
     SteadyTime start;
     uint32_t incarnation;
-    std::set<std::string, std::less<>> accusers;  // The first accuser is no confirmation.
+    std::set<std::string, std::less<>> accusers;  // All but the first count as confirmations.
     int confirmations() const { return static_cast<int>(accusers.size()) - 1; }
     SteadyTime deadline() const { return start + times.after(confirmations()); }
   };

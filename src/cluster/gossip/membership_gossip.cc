@@ -70,7 +70,7 @@ void Membership::dispatch(std::string_view message, SteadyTime now, Result<>& pr
       return handle(decode_dead(body), [&](const Dead& m) {
         const Member* self = find(options_.name);
         if (self == nullptr || !is_doubtful(m, *this, *self, now)) return on_dead(m, now);
-        // The accused gets a short time to object.
+        // The node that was declared dead gets a short time to refute that.
         on_suspect({m.incarnation, m.node, m.from}, now);
         if (const auto at = suspicions_.find(m.node); at != suspicions_.end()) {
           Suspicion& suspicion = at->second;

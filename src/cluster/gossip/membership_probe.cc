@@ -36,7 +36,7 @@ void Membership::reap_and_shuffle(SteadyTime now) {
 }
 
 Member* Membership::next_to_probe(SteadyTime now) {
-  // One round over everybody at most, which may include the wrap-around.
+  // Checks each member at most once, and may wrap around the end of the list.
   for (size_t checked = 0; checked <= members_.size(); ++checked) {
     if (probe_index_ >= members_.size()) {
       reap_and_shuffle(now);

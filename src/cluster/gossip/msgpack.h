@@ -47,7 +47,7 @@ class MsgpackReader {
   };
   Header map_or_array();
   bool is_nil() const { return reader_.peek() == PackedType::nil || reader_.at_end(); }
-  // nil reads as empty, false or zero.
+  // These functions read nil as an empty text, false or zero.
   std::string raw();
   bool boolean();
   uint64_t unsigned_integer(uint64_t max);

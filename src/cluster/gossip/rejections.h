@@ -21,12 +21,12 @@ enum class Rejection : uint8_t {
   unexpected,   // The message has the wrong kind or recipient.
   implausible,  // The message is well-formed, but no honest node would send it.
   replayed,     // The message was received before.
-  full,         // A table of ours has no room, or too much comes at once.
+  full,         // A table is full, or too many messages arrive at once.
 };
 inline constexpr size_t rejection_count = 9;
 
 std::string_view name_of(Rejection reason);
-// Returns the reason why a decoder, or the layers around messages, refused something.
+// Returns the rejection reason for an error from decoding or unwrapping a message.
 Rejection reason_of(const Error& error);
 
 // Thread-safe.

@@ -21,7 +21,7 @@ class StreamScanner {
   StreamProgress look_for_header(std::string_view bytes);
   StreamProgress look_for_nodes(std::string_view bytes);
 
-  size_t passed_ = 0;  // The part that has already been checked.
+  size_t passed_ = 0;  // The number of bytes already scanned.
   std::optional<uint64_t> nodes_left_;
   uint64_t user_state_bytes_ = 0;
 };

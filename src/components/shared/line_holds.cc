@@ -9,9 +9,9 @@ namespace alloy {
 namespace {
 
 struct LineHold {
-  // The held ranges of the offered text. The list is empty once the offer has ended.
+  // The ranges of the batch's text that stages hold back. Empty once the batch has been passed on.
   std::vector<std::string_view> stretches;
-  // The deliveries that wait for this hold: the batch's during the offer, then one per held range.
+  // The acknowledgements that wait for these lines: first the batch's, then one per held range.
   std::vector<DeliveryPointer> waiting;
   bool is_shared = false;  // True if other receivers got the same lines.
 };
@@ -29,7 +29,7 @@ struct OfferedLines {
 // This is the deleter of a delivery's shared_ptr, so every copy of the pointer can reach it.
 struct LinesAttachment {
   std::shared_ptr<OfferedLines> lines;
-  // Null for the batch's own delivery. The delivery's callback owns the hold.
+  // This is null for the batch's own acknowledgement. The acknowledgement's callback owns it.
   LineHold* hold = nullptr;
   void operator()(Delivery* delivery) const { delete delivery; }
 };

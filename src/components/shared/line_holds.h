@@ -21,9 +21,9 @@ enum class SourceState : unsigned char {
   unknown,
   open,
   held_back,  // The source has more lines, but its receivers are full.
-  // A paused source has stopped, and its next run rereads the undelivered lines.
+  // In the next two states, the source has stopped and will reread its undelivered lines.
   paused,         // The file may still get more lines.
-  paused_behind,  // The file already has unread lines.
+  paused_behind,  // Paused, and the file already has unread lines.
   ended,
 };
 
@@ -45,24 +45,24 @@ DeliveryPointer make_file_delivery(Delivery::Settled settled,
                                    std::shared_ptr<const std::atomic<SourceState>> state,
                                    std::function<bool(SteadyTime)> catch_up = {},
                                    std::shared_ptr<const void> log = nullptr);
-// Makes the lines of such a batch available to hold_line(). The text and the place have to stay
-// valid until detach_held_lines() is called.
+// Makes a file batch's lines available to hold_line(). `text` and `place` have to stay valid until
+// detach_held_lines() is called.
 void offer_lines(const DeliveryPointer& batch, std::string_view text, const FilePlace& place);
-// Returns null unless the batch is being offered.
+// Returns the batch's location in its file, or null unless offer_lines() is in effect.
 const FilePlace* place_of(const DeliveryPointer& batch);
-// Ends the offer. Each stretch of the text that is still held gets a delivery of its own.
+// Ends offer_lines(). Each range of lines that is still held gets a Delivery of its own.
 void detach_held_lines(const DeliveryPointer& batch,
                        const std::function<DeliveryPointer(std::string_view lines)>& begin);
 
-// Creates the delivery of a source that stores the whole batch while a receiver keeps any of it,
-// and then goes on. It never reads these lines again, and can't repeat only some of them.
+// Creates the acknowledgement for a source that stores the whole batch while a receiver holds any
+// of it, and then reads on. Such a source never rereads these lines, and can't repeat only some.
 DeliveryPointer make_storing_delivery(Delivery::Settled settled);
 bool is_storing(const DeliveryPointer& delivery);
 
 // Describes where a line came from. The caller of a stage owns the data of both members.
 struct LineOrigin {
   std::string_view line = {};  // The line's original text within the batch.
-  // A line that was held back has these holds instead of `line`.
+  // For a line that was held back, the acknowledgements of its parts replace `line`.
   std::span<const DeliveryPointer> parts = {};
 };
 
@@ -70,27 +70,27 @@ struct LineOrigin {
 // batch.
 void hold_line(const DeliveryPointer& batch, LineOrigin origin,
                std::vector<DeliveryPointer>& holds);
-// Moves the holds to `released`, except those that `batch` covers.
+// Moves the acknowledgements of held lines to `released`, except those that `batch` covers.
 void release_holds(std::vector<DeliveryPointer> holds, const DeliveryPointer& batch,
                    std::vector<DeliveryPointer>& released);
-// Returns one delivery for the output of `batch` (which may be null) and the released lines. If
-// lines were released, the delivery is new, so that they aren't mistaken for a retried batch.
+// Returns one acknowledgement (Delivery) for the output of `batch`, which may be null, and the
+// released lines. It is a new one if lines were released, so they aren't taken for a retried batch.
 DeliveryPointer with_released(const DeliveryPointer& batch, std::vector<DeliveryPointer> released);
 
 // Identifies the log of a batch across rotations and changes of labels. It is null unless the batch
 // comes from a file.
 std::shared_ptr<const void> log_of(const DeliveryPointer& batch);
 SourceState source_state(const DeliveryPointer& hold);
-// Returns whether the hold's reader has passed on all lines that its log had at this time, which
-// must not be in the future. Otherwise, the reader is asked to do so. Other sources count as done.
+// Tells whether the reader of the held line has passed on all lines that its log had at `time`,
+// which must not be in the future. If not, it is asked to. Sources without files count as done.
 bool catch_up(const DeliveryPointer& hold, SteadyTime time);
-// Tells whether no more lines will come in this run.
+// Tells whether the source has stopped, and sends no more lines until it is started again.
 inline bool has_stopped(SourceState state) { return state >= SourceState::paused; }
 
 enum class TextEnd : unsigned char { missing, unknown };
-// Fails the holds of a possibly incomplete text if the next run will reread exactly their lines,
-// and returns whether it did. As there may be no next run, a text that may be complete is only left
-// if later lines are left too.
+// Fails the acknowledgements of a possibly incomplete text if exactly its lines will be reread
+// after a restart, and returns whether it did. As there may be no restart, a text that may be
+// complete is only given up if later lines are too.
 bool leave_to_next_run(std::span<const DeliveryPointer> holds, TextEnd end);
 
 }  // namespace alloy

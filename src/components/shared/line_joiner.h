@@ -96,7 +96,7 @@ class LineJoiner {
   }
   const std::map<Key, Group>& groups() const { return groups_; }
   Group& open(const Key& key) { return groups_[key]; }
-  // Says how much memory the head takes, which counts towards the limit of all groups.
+  // Sets the memory size of the group's first part, which counts towards the limit for all groups.
   void weigh_head(Group& group, size_t bytes) {
     bytes_ += bytes - std::exchange(group.head_bytes_, bytes);
   }
@@ -130,7 +130,7 @@ class LineJoiner {
            holds_too_much(bytes_ - group.head_bytes_, limits_.bytes_max, memory_);
   }
 
-  // Returns the group's text and empties the group, but keeps its head.
+  // Returns the joined text and empties the group, but keeps the data about its first line.
   JoinedText take(Group& group) {
     bytes_ -= group.bytes();
     group.parts_ = 0;
@@ -151,7 +151,7 @@ class LineJoiner {
     has_files_ = former.has_files_;
   }
 
-  // Tells whether a part arriving now is too late. A file's part may have been written long before.
+  // Tells whether a line arriving now is too late to join. A file's line may be much older.
   bool is_due(const Group& group, SteadyTime now) const {
     return due_at(group) <= now &&
            (is_full(group) || (!group.overtime_ && source_of(group) == SourceState::unknown));

@@ -35,7 +35,7 @@ using Positions = std::map<PositionKey, std::string>;
 Result<Positions> parse_positions(std::string_view yaml);
 std::string write_positions(const Positions& positions);
 
-// Parses the older format without labels; "{}" represents them.
+// Parses the older format of the positions file, which has no labels; each entry gets "{}".
 Result<Positions> parse_legacy_positions(std::string_view yaml);
 
 // Positions in memory and on disk. Everything may be called from any thread.
@@ -59,7 +59,8 @@ class PositionsFile {
 
   // Forgets positions of files that are gone, except cursors. Blocks.
   void forget_missing_files();
-  // Positions that were taken over have been saved before, so they don't depend on the queues.
+  // Positions taken over from elsewhere were saved before, so they needn't wait for the queues'
+  // sync.
   enum class Origin : unsigned char { read, taken_over };
   // Writes the file if anything has changed. `announce` gets the hash of the new text first.
   // Blocks.

@@ -33,8 +33,8 @@ struct ShareOfTargets {
   // The indices of this node's targets. Of several targets with the same key, only the first
   // counts.
   std::vector<uint32_t> own;
-  std::vector<ClusterTerm> terms;  // The term of each target, if requested.
-  KeySet others;                   // The keys that other nodes own, or no node yet.
+  std::vector<ClusterTerm> terms;  // When this node owns each target, if requested.
+  KeySet others;                   // Keys of targets that this node doesn't own.
 };
 
 // Returns the targets that belong to this node now, for components that work continuously.

@@ -43,7 +43,7 @@ class TargetBuilder {
     labels_.reset(common);
     kept_bytes_ = 0;
   }
-  // Keeps empty values, as discovery does.
+  // Sets a label. Empty values are kept, as in service discovery.
   void put(std::string_view name, std::string_view value) { labels_.put(name, value); }
   void put_copy(std::string_view name, std::string_view value) { put(keep(name), keep(value)); }
   // Adds a label whose name is `prefix` plus `name`, with invalid characters replaced by "_".

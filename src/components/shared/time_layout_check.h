@@ -37,7 +37,7 @@ inline std::optional<std::string> find_layout_error(const TimeLayout& layout) {
   const auto explained = [](const std::string& error) {
     return error + "; a layout shows how the time 2006-01-02T15:04:05Z07:00 is written";
   };
-  constexpr int64_t sample = 1'637'693'259;  // The sample is 2021-11-23T18:47:39Z.
+  constexpr int64_t sample = 1'637'693'259;  // This Unix time is 2021-11-23T18:47:39Z.
   // A layout must parse its own output. This fails if an arbitrary date was written as the layout.
   for (const int64_t seconds : {sample, int64_t{1'614'906'487}}) {
     const std::string text = layout.format({.seconds = seconds});
@@ -48,7 +48,7 @@ inline std::optional<std::string> find_layout_error(const TimeLayout& layout) {
   const auto has_same_text = [&](int64_t step) {
     return layout.format({.seconds = sample - step}) == layout.format({.seconds = sample});
   };
-  // These steps change only the year, the month, the day, the hour, the minute and the second.
+  // Each of these steps changes just one of year, month, day, hour, minute and second.
   std::string shown;
   for (const int64_t step : {365 * 86'400, 31 * 86'400, 86'400, 3'600, 60, 1})
     shown += has_same_text(step) ? ' ' : 'x';

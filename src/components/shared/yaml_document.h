@@ -46,7 +46,7 @@ void read_yaml(const YamlNode& node, YamlErrors& errors, int64_t& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, double& out);
 void read_yaml(const YamlNode& node, YamlErrors& errors, Duration& out);
 
-// Reports that the node is not of the type, as Go names it.
+// Reports that the node doesn't have the expected type. `type` is its name in Go.
 void refuse_type(const YamlNode& node, YamlErrors& errors, std::string_view type);
 
 template <class T>

@@ -105,7 +105,7 @@ bool ends_before_value(std::string_view line) {
   return line.ends_with(':') || line.substr(line.rfind(' ') + 1).starts_with('&');
 }
 
-// Adds the lines that get an empty variable indirectly: from an anchor, or from the next line.
+// Adds the YAML lines whose value comes from an empty variable via an anchor or the next line.
 void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   std::set<std::string_view> anchors;
   const std::vector<std::string_view> lines = split(text, '\n');
@@ -126,7 +126,7 @@ void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   }
 }
 
-// An empty client authentication setting admits everyone, so it is marked if a variable emptied it.
+// Marks client authentication settings that a variable has emptied, since they admit everyone.
 void mark_lost_guards(YamlNode& node, const std::set<size_t>& gaps, bool is_syslog = false) {
   constexpr std::string_view of_servers[] = {"client_auth_type", "client_ca", "client_ca_file"};
   for (YamlNode& item : node.items) mark_lost_guards(item, gaps);

@@ -141,7 +141,7 @@ void reshape_cloudwatch(Settings settings) {
   settings.set_default("fips_disabled", "false");
 }
 
-// Modules become the text that our exporter reads.
+// Turns an inline YAML setting, such as the modules, into the string that our exporter expects.
 void make_text(Settings settings, std::string_view name) {
   if (const YamlNode* given = settings.find(name); given != nullptr && !given->is_scalar())
     settings.set(name, text_node(to_yaml(*given)));

@@ -65,7 +65,7 @@ class TracesConfig {
   std::vector<std::string> receivers_;
   std::vector<std::string>
       processors_;                  // The processors before the load balancer, if there is one.
-  std::vector<std::string> later_;  // The remaining processors.
+  std::vector<std::string> later_;  // The processors after the load balancer.
   std::vector<std::string> exporters_;
   std::vector<std::string> extensions_;
   std::vector<std::string> everywhere_;  // Exporters that every pipeline gets.
@@ -312,7 +312,7 @@ void fill_metrics_exporter(const Context& context, const YamlNode& settings, Com
     receiver = relabel.id() + ".receiver";
     context.components.push_back(std::move(relabel));
   }
-  // Grafana Alloy's converter writes this value, although the component refuses it.
+  // Grafana Alloy's converter writes a gc_frequency of 0s, although the component refuses it.
   if (context.purpose == Purpose::text)
     component.arguments.set("gc_frequency", Value::string("0s"));
   component.arguments.set("forward_to", Expression{fmt::format("[{}]", receiver)});

@@ -25,7 +25,7 @@ namespace {
 void flatten_authenticators(YamlNode& node) {
   for (YamlMember& member : node.members) {
     const YamlNode* id = member.key == "auth" ? member.value.find("authenticator") : nullptr;
-    // With further keys, `auth` stays a map, which the reader refuses.
+    // If `auth` has further keys, it stays a map, which the settings reader refuses.
     if (id != nullptr && member.value.members.size() == 1) {
       YamlNode flat = *id;
       if (flat.is_null()) flat.kind = YamlNode::Kind::scalar;  // Null must not mean "no auth".

@@ -72,7 +72,7 @@ std::vector<MarkedVariable> variables_in(std::string_view text) {
   std::vector<MarkedVariable> variables;
   for (size_t begin = text.find(variable_begin); begin != std::string_view::npos;
        begin = text.find(variable_begin, variables.back().end)) {
-    // The mark has no end if the source itself had that character.
+    // A variable's end marker is missing if the source text itself contained the begin marker.
     const size_t end = std::min(text.find(variable_end, begin), text.size());
     const std::string_view inside = text.substr(0, end).substr(begin + variable_begin.size());
     const size_t otherwise = inside.find(otherwise_begin);

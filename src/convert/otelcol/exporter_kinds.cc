@@ -159,7 +159,7 @@ void reshape_kafka_exporter(Settings settings) {
   settings.use_up("encoding");
 }
 
-// With the block `http`, the Collector ignores the client's settings beside it.
+// If there is an `http` block, the Collector ignores the client settings outside of it.
 void reshape_remote_write(Settings settings) {
   const YamlNode* const client = settings.find("http");
   if (client == nullptr || !client->is_map()) return;
@@ -241,7 +241,7 @@ void reshape_splunk(Settings settings) {
   fields.set_default("severity_number", "otel.log.severity.number");
 }
 
-// These defaults have no effect here, and would each be a warning.
+// Drops default values that have no effect in our exporter, since each would cause a warning.
 void drop_idle_defaults(Settings settings) {
   Settings client = settings.at("client");
   if (client.node().text_of("max_idle_conns_per_host") == "100")
@@ -290,7 +290,7 @@ void reshape_publisher(Settings settings) {
     retry.set_default(name, "0");
 }
 
-// Grafana Alloy's converter writes these zeros, with which no component can pause between retries.
+// Drops the zero backoff settings that Grafana Alloy's converter writes, which allow no pause.
 void restore_backoff(Settings settings) {
   Settings retry = settings.at("retry_on_failure");
   for (const std::string_view name : {"initial_interval", "max_interval", "multiplier"})

@@ -86,7 +86,7 @@ class TotalsJoiner {
       DividedExporters divided = divide(pipelines()[i].value);
       is_grouped |= divided.has_grouping_batch;
       if (!has_totals(i, "receivers", connector.key)) {
-        // A connector that needs the sender's identity needs it for all its signals.
+        // If a connector needs the client's identity for one signal, it needs it for all.
         is_grouped |= !divided.apart.items.empty();
         continue;
       }
@@ -171,8 +171,8 @@ class TotalsJoiner {
   YamlNode& root_;
   // These are the ids of the components that use the sender's identity.
   const std::set<std::string> processors_;
-  std::set<std::string> exporters_;  // Includes connectors that lead to such an exporter.
-  // Connectors that need the sender, but not for totals.
+  std::set<std::string> exporters_;  // Includes connectors that feed these exporters.
+  // Connectors that need the sender's identity, but not for keeping totals.
   std::set<std::string> grouping_connectors_;
   std::set<std::string> seen_;
 };

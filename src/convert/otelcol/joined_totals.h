@@ -6,7 +6,8 @@
 
 namespace alloy::convert::otelcol {
 
-// Gives exporters without tenants a connector copy that sums all senders. The tree must be checked.
+// Gives exporters without tenants a copy of the connector that sums over all senders. `root` must
+// be valid.
 void join_totals_without_tenants(YamlNode& root);
 
 }  // namespace alloy::convert::otelcol

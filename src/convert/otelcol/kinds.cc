@@ -25,7 +25,7 @@ std::string plain(std::string_view type) {
 
 // `client_auth` stays a block if it names files, or if the user name is a key without a password.
 void reshape_basic(Settings settings) {
-  // An emptied list becomes one without users, since an error would keep the former users valid.
+  // An empty reference becomes a list without users, as an error would keep the old users valid.
   const YamlNode* users = member_or_null(settings.node(), "htpasswd").find("inline");
   if (users != nullptr && users->tag == empty_reference_tag)
     settings.at("htpasswd").set("inline", text_node("# no users"));
@@ -284,7 +284,7 @@ void reshape_sections(Settings exporter) {
     queue.if_given("batch", [](Settings batch) { batch.set_default("max_size", "0"); });
     if (queue.node().text_of("sizer") == "bytes") measure_batch_in_bytes(queue, 8192);
   });
-  // Our components refuse pauses that don't grow, but can keep them from growing.
+  // Our components refuse a retry multiplier of 1, so cap the interval to keep it constant.
   exporter.if_given("retry_on_failure", [](Settings retry) {
     if (parse_double(retry.node().text_of("multiplier")) != 1.0) return;
     retry.use_up("multiplier");
@@ -292,7 +292,7 @@ void reshape_sections(Settings exporter) {
     const YamlNode* first = retry.find("initial_interval");
     retry.set("max_interval", first != nullptr ? *first : text_node("0s"));
   });
-  // Some exporters have their client further down.
+  // Some exporters have their client settings in a nested section.
   for (const std::string_view name : {"http", "protocol", "otlp"})
     if (member_or_null(exporter.node(), name).is_map()) reshape_sections(exporter.at(name));
   // The Collector ignores `insecure` if a CA is given, and still verifies the server.

@@ -33,10 +33,11 @@ struct Kind {
   bool is_substitute = false;
   // Writes the arguments if reshaping the settings isn't enough.
   void (*build)(const Substitution& substitution) = nullptr;
-  // Grafana Alloy lacks the component, so the format "otelcol", whose result it can run, refuses
-  // it.
+  // True if Grafana Alloy lacks the component. The format "otelcol" then refuses it, since its
+  // output must run there.
   bool is_our_own = false;
-  // Converts settings that Grafana Alloy's text loses. It runs only with the Collector's wiring.
+  // Converts settings that Grafana Alloy's converter drops; only if pipelines are wired as in the
+  // Collector.
   void (*reshape_further)(Settings settings) = nullptr;
   std::string_view takes = "mlt";  // The signals of its input, if it is an exporter or connector.
   std::string_view why_left_out = "this program's own server has /-/healthy, /debug/pprof and a UI";
@@ -61,13 +62,13 @@ void reshape_grpc_client(Settings client);
 void reshape_sections(Settings exporter);
 // The Collector takes OTTL's `error_mode` and `context` in capitals too.
 void lower_words_of_ottl(YamlNode& settings);
-// Applies to a `batch` that has a size but no `sizer`.
+// Makes a `batch` block that has a size but no `sizer` count in bytes.
 void measure_batch_in_bytes(Settings queue, int64_t usual_min_size);
 // Writes out the defaults in which the Collector differs from our component or from the text that
 // Grafana Alloy's converter makes. It runs before `reshape`.
 void add_collector_defaults(const Kind& kind, YamlNode& settings);
 
-// The kinds of each section of a Collector's configuration.
+// The known component types for each section of a Collector's configuration.
 extern const std::span<const Kind> extension_kinds;
 extern const std::span<const Kind> receiver_kinds;
 extern const std::span<const Kind> processor_kinds;

@@ -9,14 +9,14 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// Lists have blanks between their elements. Types are written without underscores.
+// The lists are space-separated. Component types are written without underscores.
 struct MissingSettings {
-  std::string_view owners;  // Each is "SECTION" or "SECTION/TYPE".
+  std::string_view owners;  // Each entry is "SECTION" or "SECTION/TYPE".
   std::string_view names;
   std::string_view effect = {};
 };
 
-// These sections have types with a client or a server, whose settings are the same everywhere.
+// Components of these kinds have clients or servers, whose settings are the same everywhere.
 constexpr std::string_view with_connections = "receiver processor exporter extension";
 
 constexpr MissingSettings missing_settings[] = {
@@ -48,7 +48,7 @@ constexpr MissingSettings missing_settings[] = {
      "resolve_canonical_bootstrap_servers_only routing_attributes session_duration tail_storage "
      "telemetry top_query_collection"},
 
-    // Leaving out the following settings changes the behaviour.
+    // Dropping one of the following unsupported settings changes how the component behaves.
     {with_connections, "headers", "requests lack these headers"},
     {with_connections, "proxy_url", "requests don't go through this proxy"},
     {with_connections, "response_headers", "answers lack these headers"},

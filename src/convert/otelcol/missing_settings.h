@@ -7,7 +7,7 @@ namespace alloy::convert::otelcol {
 
 struct MissingSetting {
   enum class Fate : unsigned char {
-    unknown,    // No type has the setting.
+    unknown,    // No component type has the setting.
     misplaced,  // The setting belongs to another type or block.
     essential,  // Omitting the setting would leave data unprotected, or send other data.
     left_out,

@@ -77,7 +77,7 @@ Condition condition_of_attribute(std::string_view map, const YamlNode& attribute
   }
   Condition matches = condition_of_text(path, *value, match_type);
   if (!matches || match_type == "strict") return matches;
-  // IsMatch would also look at the text of lists, maps and bytes.
+  // The type is checked, since IsMatch would also match the text form of lists, maps and bytes.
   return fmt::format("(IsString({0}) or IsInt({0}) or IsDouble({0}) or IsBool({0})) and {1}", path,
                      *matches);
 }
@@ -132,7 +132,7 @@ std::vector<std::string> conditions_of_choice(const YamlNode& choice,
                                               std::span<const FilterProperty> properties) {
   std::vector<std::string> conditions;
   for (const YamlMember& member : choice.members) {
-    // `regexp` only sizes a cache.
+    // The setting `regexp` is ignored, as it only sizes a cache.
     if (member.key == "match_type" || member.key == "regexp") continue;
     const auto property = std::ranges::find(properties, member.key, &FilterProperty::name);
     if (property == properties.end()) return {};

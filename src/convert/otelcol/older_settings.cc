@@ -10,7 +10,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// Lists have blanks between their elements, and paths have dots.
+// In this table, `types` and `paths` are separated by blanks, and a path's keys by dots.
 struct OlderSettings {
   Section section;
   std::string_view types;
@@ -69,7 +69,7 @@ std::optional<YamlMember> take_setting(YamlNode& root, std::span<const std::stri
   return taken;
 }
 
-// Returns false if the place is taken.
+// Sets the setting at the path. Returns false if it exists already.
 bool put_setting(YamlNode& root, std::span<const std::string_view> path, YamlMember member) {
   Settings map(root);
   for (const std::string_view key : path.first(path.size() - 1)) map = map.at(key);
@@ -79,8 +79,8 @@ bool put_setting(YamlNode& root, std::span<const std::string_view> path, YamlMem
   return true;
 }
 
-// The Collector checks the server in spite of `insecure`. Earlier releases didn't with these types,
-// and their files must go on delivering.
+// The Collector verifies the server's certificate despite `insecure`. Our earlier releases didn't
+// for these exporters, and configurations written for them must keep working.
 void warn_of_unchecked_server(const Kind& kind, std::string_view what, const YamlNode& settings,
                               Diagnostics& diagnostics) {
   const YamlNode* tls = settings.find("tls");

@@ -69,7 +69,7 @@ void replace_span_metrics_processors(YamlNode& root, Diagnostics& diagnostics) {
     const auto pipelines = [&]() -> auto& {
       return Settings(root).at("service").at("pipelines").node().members;
     };
-    // The parts that are appended here aren't cut again: a processor is in a pipeline once.
+    // The appended pipelines aren't split again, since a processor occurs only once in a pipeline.
     for (size_t i = 0, count = pipelines().size(); i < count; ++i) {
       const auto& ids = member_or_null(pipelines()[i].value, "processors").items;
       const auto found = std::ranges::find(ids, processor.key, &YamlNode::text);

@@ -16,7 +16,7 @@ inline constexpr std::array<std::string_view, 3> signal_names = {"metrics", "log
 
 // Decides which pipelines share their components.
 enum class Wiring : unsigned char {
-  by_name,       // Each group has its own processors, exporters and connectors.
+  by_name,       // Each group of pipelines has its own processors, exporters and connectors.
   as_collector,  // Each pipeline is a group with its own processors, and all else exists once.
 };
 
@@ -33,7 +33,7 @@ struct Pipeline {
 };
 
 struct PipelineGroup {
-  std::string name;  // The name may be empty.
+  std::string name;  // The group's name, which may be empty.
   std::array<Pipeline, signal_names.size()> pipelines;
 
   using Ids = std::vector<std::string> Pipeline::*;

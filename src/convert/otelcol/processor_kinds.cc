@@ -62,7 +62,7 @@ void reshape_limiter(Settings settings) {
   settings.rename_mebibytes("spike_limit_mib", "spike_limit");
 }
 
-// The Collector takes both kinds of limit, as merged sources may have them, and uses the size.
+// If both a size and a percentage are set, as after merging files, the Collector uses the size.
 void prefer_limit_in_bytes(Settings settings) {
   const std::string_view limit = settings.node().text_of("limit");
   if (limit.empty() || limit == "0MiB") return;
@@ -86,7 +86,7 @@ void reshape_filter(Settings settings) {
   }
 }
 
-// Statements without a context stand in a block of their own.
+// Puts statements that are listed without a context into a block of their own.
 void reshape_transform(Settings settings) {
   for (const std::string signal : {"trace", "metric", "log"}) {
     const std::string name = signal + "_statements";
@@ -174,7 +174,7 @@ void reshape_detection(Settings settings) {
 void infer_contexts(Settings settings) {
   for (const char* name : {"trace_statements", "metric_statements", "log_statements"}) {
     settings.each(name, [](Settings group) {
-      // Our component only finds the context of exemplars by itself.
+      // Our component can't be given the context "exemplar"; it can only infer it.
       const std::string_view context = group.node().text_of("context");
       if (!context.empty() && context != "exemplar") return;
       group.use_up("context");

@@ -190,7 +190,7 @@ void add_receiver_rules(const Substitution& s, const YamlNode& global) {
   s.read(node);
 }
 
-// Adds and returns a unique label, made from the job's name as the sources write it.
+// Adds and returns a unique block label, made from the job's name before variables are expanded.
 std::string add_job_label(const Substitution& s, std::string_view name,
                           std::set<std::string>& labels) {
   std::string written =

@@ -147,13 +147,15 @@ void reshape_vcenter(Settings settings) { settings.set_default("max_query_metric
 void reshape_fluent(Settings settings) { settings.rename("listenAddress", "endpoint"); }
 
 void reshape_file_behaviors(Settings settings) {
-  // Ours always reads a truncated file from its beginning.
+  // Our receiver always rereads a truncated file from its beginning, so this value needs no
+  // setting.
   if (settings.node().text_of("on_truncate") == "read_whole_file") settings.use_up("on_truncate");
   // Releases that lack this setting run with any value, so a wrong one is only a warning.
   const std::string_view given = settings.node().text_of("max_log_size_behavior");
   if (given != "split" && given != "truncate" && !has_variable(given))
     settings.remove("max_log_size_behavior");
-  // Offsets are unknown in a file that is decoded. Earlier releases accept this, so it is no error.
+  // Record offsets are unknown in a transcoded file. Earlier releases accept this, so it is no
+  // error.
   constexpr std::string_view verbatim[] = {"",         "utf-8",     "UTF-8",    "ascii",
                                            "us-ascii", "utf-8-raw", "utf8-raw", "nop"};
   if (!contains(verbatim, settings.node().text_of("encoding")))
@@ -194,7 +196,7 @@ void reshape_postgresql(Settings settings) {
   settings.if_given("tls", [](Settings tls) { tls.set_default("insecure_skip_verify", "true"); });
 }
 
-// Grafana Alloy's converter connects no logs.
+// Grafana Alloy's converter doesn't connect the Datadog receiver's logs output.
 constexpr Kind datadog_without_logs = {Section::receiver, "datadog", "otelcol.receiver.datadog",
                                        "mt", reshape_datadog_receiver};
 

@@ -100,7 +100,7 @@ void ReferenceIndex::remove_values_in(std::string_view text) {
 std::string ReferenceIndex::replace(std::string_view text, Spared spared) const {
   std::string out;
   out.reserve(text.size());
-  size_t escape_end = 0;  // The letters and digits of an escape belong to no word.
+  size_t escape_end = 0;  // Letters and digits in an escape sequence aren't a word.
   for (size_t at = 0; at < text.size();) {
     const bool begins_word = at == escape_end || (at > escape_end && !is_inside_word(text, at));
     const auto found = longest_at(text.substr(at), begins_word, spared);

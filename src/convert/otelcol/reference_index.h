@@ -26,7 +26,7 @@ class ReferenceIndex {
   void add(std::string value, std::string reference);
 
   bool has(std::string_view value) const { return references_.contains(value); }
-  // Removes each value that the text has: a long one anywhere, and a short one as a word.
+  // Removes from the index each value found in the text: long ones anywhere, short ones as words.
   void remove_values_in(std::string_view text);
 
   // Replaces each value that the text has, except for common words. The longest one wins.

@@ -59,7 +59,7 @@ class ResourceAction {
     const YamlNode* value = action_.find("value");
     if (value == nullptr && action_.find("from_attribute") == nullptr)
       return fail("action without a value");
-    // Setting nil changes nothing, so a missing source needs no condition.
+    // OTTL's set() ignores nil, so a missing source attribute needs no condition.
     add("set({}, {}){}", target, value == nullptr ? attribute("from_attribute") : literal(*value),
         condition);
     return {};
@@ -118,15 +118,15 @@ class ResourceAction {
     return text.contains('`') ? quote(text) : fmt::format("`{}`", text);
   }
 
-  static constexpr char hole = '\x01';  // quote() escapes this byte in all other texts.
+  static constexpr char hole = '\x01';  // A placeholder; quote() escapes this byte elsewhere.
 
   const YamlNode& action_;
   std::vector<std::string> variables_;
   std::vector<std::string> statements_;
 };
 
-// The Collector refuses an action with too many or too few settings, but such files have run here.
-// Returns whether the action does anything.
+// Accepts an action with too many or too few settings, unlike the Collector, since such files have
+// worked here before. Returns whether the action does anything.
 bool trim_action(const Substitution& s, YamlNode& action) {
   std::erase_if(action.members, [](const YamlMember& each) { return each.value.is_null(); });
   const std::string name = ascii::lower(action.text_of("action"));

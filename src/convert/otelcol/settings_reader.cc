@@ -97,7 +97,7 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
     found = find_field(schema, nullptr, "server_name");
   if (!found) return report_missing(member);
   const Field& field = *found.field;
-  // Grafana Alloy lacks the field, and must be able to run a result with this wiring.
+  // Grafana Alloy lacks the field, and output with Wiring::by_name must run there too.
   if (field.is_ours && wiring_ == Wiring::by_name &&
       find_missing_setting(component_, member.key).fate == MissingSetting::Fate::left_out)
     return report_missing(member);

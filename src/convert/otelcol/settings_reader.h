@@ -19,8 +19,8 @@ using FindHandler = std::function<std::string(std::string_view id)>;
 // Returns the list that a text with commas stands for.
 YamlNode split_at_commas(const YamlNode& text);
 
-// Headers may be a list of names and values, and a reference may have made a list or a map of a
-// text such as "[abc]".
+// Returns the node as a map of strings. Headers may be a list of names and values, and a reference
+// may have turned a string such as "[abc]" into a list or map.
 YamlNode as_map_of_texts(const YamlNode& node);
 
 // Reads reshaped settings into a draft. Errors go to the reader, with the component's name.

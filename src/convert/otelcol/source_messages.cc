@@ -1,4 +1,4 @@
-// Gives a message its place in a Collector's sources, and references instead of their values.
+// Locates a message in the Collector's configuration, and shows references instead of their values.
 #include <algorithm>
 
 #include <fmt/ranges.h>
@@ -37,18 +37,18 @@ bool is_open_class_of(std::string value, std::string quoted) {
          quotes_from(value.find(quoted.substr(0, distinct_bytes_min)));
 }
 
-// A lexer quotes one line of a value.
+// Tells whether `quoted` is one whole line of the value, as a lexer's error quotes it.
 bool is_line_of(std::string_view value, std::string_view quoted) {
   if (quoted.size() < distinct_bytes_min || !value.contains(quoted)) return false;
   return !quoted.contains(": ") && std::ranges::count(split(value, '\n'), quoted) > 0;
 }
 
-// At the line of a reference, even a common word gives it away. A parser quotes any part of a
-// value, and names the line of the whole component. The keys of a map must stay readable, and its
-// values are replacements of their own.
+// Tells whether a quote in a message leaks a substituted value. On the reference's line, even a
+// common word does. A parser may quote any part of a value, and names the component's line. Map
+// keys must stay readable, and map values are masked separately.
 bool is_excerpt(std::string_view quoted, size_t line, const Replacement& of,
                 std::string_view shown_texts) {
-  // A message has short words of its own, such as the choices for a setting.
+  // Short plain words may be the message's own text, such as the choices for a setting.
   const bool may_be_word =
       quoted.find_first_not_of("abcdefghijklmnopqrstuvwxyz, ") == std::string_view::npos;
   const size_t part_bytes_min = may_be_word ? 6 : 3;
@@ -109,7 +109,7 @@ std::string MergedSources::describe(size_t line, std::string_view message) const
   for (const std::string_view mark : {"\"", "`"}) {
     std::vector<std::string_view> parts = split(text, mark.front());
     for (size_t i = 1; i + 1 < parts.size(); ++i) {
-      // A parser's token is no key of a map, so it may come from a value of any form.
+      // The token in a parser's error is never a map key, so it may come from any kind of value.
       const bool is_token = parts[i - 1].ends_with("unexpected token ") &&
                             parts[i].size() >= distinct_bytes_min &&
                             !shown_texts.contains(parts[i]);
@@ -121,12 +121,13 @@ std::string MergedSources::describe(size_t line, std::string_view message) const
     }
     text = fmt::format("{}", fmt::join(parts, mark));
   }
-  // The message for a size quotes nothing: "units: unknown unit X in 1X".
+  // The error for a byte size has the value without quotes: "units: unknown unit X in 1X".
   constexpr std::string_view unit = "units: unknown unit";
   if (const size_t begin = text.find(unit), end = text.find(" in ${", begin);
       end != std::string::npos)
     text.replace(begin, end - begin, unit);
-  // Pieces come last, since an excerpt with a replaced piece would no longer be recognised.
+  // Pieces of variables' values are masked last, or excerpts containing them wouldn't be
+  // recognised.
   return lines.describe(line, pieces.apply(text));
 }
 

@@ -83,10 +83,10 @@ bool is_reference(const YamlNode& node) {
   return node.is_scalar() && !node.text.empty() && reference_length(node.text) == node.text.size();
 }
 
-// A reference has this tag if a later source adds to it.
+// A ${...} reference gets this YAML tag if a later configuration source merges keys into it.
 constexpr std::string_view extended_tag = "!extended";
 
-// A bare key such as `http:` asks for a section. It mustn't erase the one that a reference has.
+// A bare key such as `http:` only enables a section. It mustn't erase one from a reference.
 void keep_sections(const YamlNode& referenced, YamlNode& later) {
   const bool is_lost =
       referenced.tag == empty_reference_tag || referenced.tag == referenced_null_tag;
@@ -266,8 +266,8 @@ class References {
     return {};
   }
 
-  // A short value can only be found again together with the text around it, which may have other
-  // values in it.
+  // A short substituted value can only be found again by the text around it, which may contain
+  // other substituted values.
   void note_short_values(const YamlNode& node, std::span<const ReferencePlace> places) {
     constexpr size_t around_bytes = distinct_bytes_min;
     const std::string& text = node.text;
@@ -294,7 +294,8 @@ class References {
   // The parts of a list or a map become settings of their own.
   void note_parts(const YamlNode& node, const std::string& reference, size_t line) {
     if (node.is_scalar()) replacements_.push_back({reference, node.text, line});
-    // A setting shows a number in its usual spelling, and JSON rounded or with an exponent.
+    // A number may also be shown normalised, or in JSON rounded or with an exponent, so note those
+    // too.
     const auto value =
         node.is_scalar() ? stdlib::resolve_yaml_scalar(node.tag, node.text) : Value();
     if (value && value->is_number()) {
@@ -460,7 +461,7 @@ Result<MergedSources> merge_sources(std::span<const std::string> locations,
   };
   std::ranges::sort(merged.texts, {}, order_of);
   add_elements_and_hosts(merged.replacements);
-  // A host may be called like a component, whose name messages have to show.
+  // A host name may equal a component's name, which messages must show, so it isn't masked.
   merged.forget_values_in(written);
   return merged;
 }

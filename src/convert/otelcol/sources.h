@@ -43,11 +43,11 @@ class SourceLines {
   size_t count_ = 0;
 };
 
-// A value has this tag if it is empty because its references are.
+// The YAML tag of a value that is empty because its ${...} references are.
 inline constexpr std::string_view empty_reference_tag = "!empty-reference";
 // The tag of an empty setting inside a reference's value, whose file may be half written.
 inline constexpr std::string_view referenced_null_tag = "!referenced-null";
-// The tag of a map that a later source has put over an empty reference.
+// The YAML tag of a map that a later source has merged over an empty ${...} reference.
 inline constexpr std::string_view lost_base_tag = "!lost-base";
 
 // A reference may stand for a text that means something else in YAML, such as "[a]" or "12 #3".
@@ -59,7 +59,7 @@ inline std::string_view referenced_text(const YamlNode& node) {
 
 // A reference, or a whole setting with references in it, and what it stands for.
 struct Replacement {
-  std::string reference;  // As written, such as "${env:TOKEN}".
+  std::string reference;  // The reference as written, such as "${env:TOKEN}".
   std::string value;
   size_t line = 0;
   bool is_piece = false;  // The value is only a piece of another, between punctuation.
@@ -70,7 +70,7 @@ struct MergedSources {
   SourceLines lines;
   Diagnostics diagnostics;  // The references that couldn't be replaced.
   std::vector<Replacement> replacements;
-  ReferenceIndex references;  // Indexes the replacements, except for pieces.
+  ReferenceIndex references;  // An index of the replacements that aren't in `pieces`.
   ReferenceIndex pieces;
   std::string shown_texts;  // All texts passed to forget_values_in().
   bool has_empty_source = false;
@@ -80,7 +80,7 @@ struct MergedSources {
   HollowLines hollow_lines;
   std::string wal_directory;  // An exporter's WAL folder, taken out of the tree.
 
-  // Takes away the replacements whose value this text has, because that text is shown anyway.
+  // Stops masking the substituted values that occur in `shown`, since that text is visible anyway.
   void forget_values_in(std::string_view shown);
   // Returns the message with its place. The value of a reference may be a secret, so the message
   // has the reference instead.

@@ -81,7 +81,7 @@ void check_signal(const YamlNode& root, const YamlMember& pipeline,
   }
 }
 
-// The Collector takes a text for a list. What it names twice exists once.
+// The Collector accepts a string in place of a list of ids, and ignores duplicate ids.
 void normalise_ids(Settings map, Section section, Diagnostics& diagnostics) {
   YamlNode* const ids = map.find(key_of(section));
   if (ids == nullptr) return;
@@ -130,7 +130,7 @@ void leave_out_profiles(YamlNode& pipelines, Diagnostics& diagnostics) {
 
 }  // namespace
 
-// The translation looks for each component in each pipeline.
+// Limits components times pipelines, as the translation examines every such pair.
 bool check_pairs(const YamlNode& root, Diagnostics& diagnostics) {
   constexpr size_t pairs_max = 25'000'000;
   size_t components = 0;

@@ -14,7 +14,7 @@
 namespace alloy::convert::otelcol {
 
 struct StructureError {
-  size_t line = 0;  // 0 for something that is missing.
+  size_t line = 0;  // The YAML line; 0 if the error is about a missing part.
   std::string message;
   std::string advice = {};
 };

@@ -12,8 +12,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// A writer knows no more of a sender than its tenant, so all other headers must be constant, or
-// come from a file.
+// Our writers only know a sender's tenant, so other headers must be constant or from a file.
 void add_headers(const Substitution& s, const YamlNode& setter, Settings endpoint,
                  YamlNode* tenant_rule) {
   YamlNode files;
@@ -67,7 +66,7 @@ void use_proxy_of_environment(Settings client) {
     client.set("proxy_from_environment", text_node("true"));
 }
 
-// Fills the block that has what Prometheus' own client lacks.
+// Fills the block with the Collector's retry settings, which Prometheus' own client lacks.
 void add_collector_rules(const YamlNode& retry, Settings endpoint) {
   YamlNode node;
   Settings rules(node);
@@ -140,7 +139,7 @@ void add_token(const Substitution& s, const YamlNode& bearer, Settings endpoint)
                       header.line);
 }
 
-// A writer takes no handler, so it gets the extension's settings.
+// Our writers take no auth handler, so the extension's settings are copied to the endpoint.
 void add_credentials(const Substitution& s, const YamlNode& id, Settings endpoint) {
   const YamlNode* extension = member_or_null(s.root, "extensions").find(id.text);
   const std::string_view type = type_of_extension(s, id);

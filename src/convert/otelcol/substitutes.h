@@ -22,7 +22,7 @@ struct Substitution {
   SourceReader& reader;
   Diagnostics& diagnostics;
   Component& component;            // The component that the pipelines are connected to.
-  std::vector<Component>& others;  // Further components go here.
+  std::vector<Component>& others;  // Receives any additional components.
   Wiring wiring;
   // Lets an `output` block of a connector lead to the pipelines with these ids.
   std::function<void(std::span<const YamlNode> pipelines, Draft& output)> connect;
@@ -76,7 +76,7 @@ void build_loki_exporter(const Substitution& substitution);
 void build_prometheus_exporter(const Substitution& substitution);
 // Makes a `route` block for each entry of the table.
 void build_routing_connector(const Substitution& substitution);
-// The Collector's routes see the metadata of gRPC calls without `include_metadata`; ours need it.
+// The Collector's routes see gRPC metadata without `include_metadata`; ours need that setting.
 void show_grpc_metadata_to_routes(const YamlNode& root, Settings receiver);
 // Makes a `priority_level` block for each list of pipelines.
 void build_failover_connector(const Substitution& substitution);

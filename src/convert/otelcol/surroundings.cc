@@ -62,7 +62,7 @@ void rename_framed_compression(Settings client) {
   if (name != nullptr && name->text == "x-snappy-framed") name->text = "snappy-framed";
 }
 
-// The Collector's log prints a text as it is, while logfmt would make one line of it.
+// The Collector logs multi-line text as it is, while our logfmt would escape it into one line.
 void print_real_lines(const YamlNode& root, YamlNode& debug) {
   const YamlNode& logs = member_or_null(member_or_null(*root.find("service"), "telemetry"), "logs");
   const std::string level = ascii::lower(logs.text_of("level"));
@@ -75,7 +75,7 @@ void print_real_lines(const YamlNode& root, YamlNode& debug) {
     return;
   YamlNode paths = member_or_null(logs, "output_paths");
   if (paths.items.empty()) paths = list_node({"stderr"}, debug.line);
-  // Files are left to the program's log, since the exporter would fail if one were unusable.
+  // Output to files goes through the program's log, since an unusable file would fail the exporter.
   for (const YamlNode& path : paths.items)
     if (path.text != "stderr" && path.text != "stdout") return;
   Settings(debug).set("use_internal_logger", text_node("false"));

@@ -17,7 +17,7 @@ struct FeatureGate {
   std::string_view description;
 };
 
-// Returns the gates that have an effect.
+// Returns the Collector's feature gates that have an effect here.
 std::span<const FeatureGate> feature_gates();
 
 // Rewrites the settings in a tree as it was read. `flags` are the values of --feature-gates.

@@ -128,7 +128,7 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
     return;
   }
   origins_ = converter.origins();
-  // Pages find components by their ids, which have words such as "default" and "local".
+  // Values that occur in component ids, such as "default", aren't masked: the UI needs the ids.
   std::string ids;
   for (const Component& component : components) ids += component.id() + '\n';
   sources_.forget_values_in(ids);

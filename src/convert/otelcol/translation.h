@@ -24,7 +24,7 @@ class Translation {
   const std::string& text() const { return text_; }
   const KnownGuards& guards() const { return guards_; }
   const std::vector<Replacement>& replacements() const { return sources_.replacements; }
-  // Returns the places for the log, which no block of the text can name.
+  // Returns the paths of the program's own log, which the translated configuration can't express.
   const std::vector<std::string>& log_paths() const { return log_paths_; }
   // Returns what the translation leaves out, in the same form as errors.
   std::vector<std::string> warnings() const { return describe_all(Severity::warning); }

@@ -92,8 +92,8 @@ std::vector<std::string> pieces_of_password(std::string_view value) {
   return pieces;
 }
 
-// Returns "/a/b" of "/a//b/*.log", which is how the files that it finds begin. It is empty for what
-// is no pattern, and for a short folder.
+// Returns a glob's fixed folder, such as "/a/b" for "/a//b/*.log". Returns "" if the text is no
+// glob or the folder's path is short.
 std::string folder_of_pattern(std::string_view text) {
   const size_t wildcard = text.find_first_of("*?[");
   if (wildcard == std::string_view::npos || text.contains("://")) return {};
@@ -146,7 +146,7 @@ void add_elements_and_hosts(std::vector<Replacement>& replacements) {
         parts.push_back({reference, std::move(folder), line});
     }
   }
-  // Parts go first, since later replacements win and a whole value is the better match.
+  // Partial values go first, since later replacements win and a whole value matches better.
   replacements.insert(replacements.begin(), parts.begin(), parts.end());
 }
 

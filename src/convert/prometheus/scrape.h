@@ -40,7 +40,7 @@ struct ScrapeInput {
   std::string targets = {};  // An expression for targets from outside the config.
   Catalogue catalogue;
   Purpose purpose = Purpose::text;
-  // The rules go into the block `collector_rules` instead of components of their own.
+  // If true, relabel rules go into the block `collector_rules` instead of their own components.
   bool has_rules_inside = false;
 };
 

@@ -20,7 +20,7 @@ constexpr std::string_view root_fields[] = {
     "target_config", "limits_config", "options", "tracing", "wal"};
 constexpr std::string_view default_positions = "/var/log/positions.yaml";
 
-// These parts are the same in Grafana Agent.
+// These configuration sections are the same in Grafana Agent.
 constexpr Outline part_outlines[] = {
     {"global/file_watch_config", "file.WatchConfig", "min_poll_frequency max_poll_frequency"},
     {"positions", "positions.Config", "filename", "sync_period ignore_invalid_yaml"},

@@ -80,7 +80,7 @@ class ScrapeConverter {
     convert_consul_agents();
   }
 
-  // Promtail looks for pods of its own node only.
+  // Promtail only discovers the pods on its own node.
   static void limit_to_node(Component& discovery) {
     const Value role = discovery.arguments.value("role");
     if (discovery.name != "discovery.kubernetes" || !role.is_string() || role.as_string() != "pod")

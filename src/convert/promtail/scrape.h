@@ -15,7 +15,7 @@ struct Shared {
   std::vector<std::string> receivers;  // The receivers of the clients.
   Draft file_watch;                    // The settings of loki.source.file.
   std::string positions_file;
-  std::string sync_period;  // Empty means our default.
+  std::string sync_period;  // If empty, this program's default period applies.
   YamlNode limits;          // Promtail's limits_config, or null.
   std::string label_prefix;
   Catalogue catalogue;

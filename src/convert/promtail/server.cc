@@ -80,7 +80,7 @@ constexpr std::string_view tuning[] = {"cluster_validation",
                                        "trace_request_exclude_headers_list",
                                        "trace_request_headers"};
 
-// Only Promtail's own server has these.
+// Only Promtail's own server has these settings.
 constexpr std::string_view of_own_server[] = {
     "external_url",          "health_check_target", "disable",        "profiling_enabled",
     "enable_runtime_reload", "http_tls_config",     "grpc_tls_config"};

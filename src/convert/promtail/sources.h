@@ -11,14 +11,14 @@ namespace alloy::convert::promtail {
 
 // This decides how a source gets the relabel_configs.
 enum class Relabelling : unsigned char {
-  rules,     // Uses the argument relabel_rules.
-  receiver,  // Forwards to a loki.relabel.
+  rules,     // The source gets them in its argument relabel_rules.
+  receiver,  // The source forwards to a loki.relabel.
 };
 
 // Promtail's default for a field, where it differs from ours.
 struct Otherwise {
   std::string_view name;
-  std::string_view text;  // "{}" is an empty map.
+  std::string_view text;  // The default value; "{}" stands for an empty map.
 };
 
 struct Source {
@@ -26,7 +26,7 @@ struct Source {
   std::string_view component;  // Our component, such as "loki.source.syslog".
   std::string_view type;       // The type's name in errors.
   Relabelling relabelling = Relabelling::rules;
-  std::string_view block = {};  // The fields belong into this block of the component.
+  std::string_view block = {};  // The component's block that gets the fields.
   std::span<const Rename> renames = {};
   std::span<const Otherwise> otherwise = {};
   // Converts settings that differ in more than their names. `into` is the block or the component's

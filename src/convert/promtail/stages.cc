@@ -18,7 +18,7 @@ struct Context {
   Diagnostics& diagnostics;
 };
 
-// False if an error leaves the stage out.
+// Converts one stage. Returns false if the stage is left out because of an error.
 using Convert = bool (*)(const YamlNode& config, const Context& context, Draft& stage);
 
 struct Stage {
@@ -32,7 +32,7 @@ const Schema& stage_schema(const Context& context, std::string_view name) {
   return without_optional(*found.alternative->type).schema();
 }
 
-// Sets what the schema knows, and warns about what it does not.
+// Converts the settings that the schema knows, and warns about the others.
 bool read_fields(const YamlNode& config, std::string_view stage, const Schema& schema,
                  const Context& context, Draft& into,
                  std::initializer_list<std::string_view> elsewhere = {}) {
@@ -166,7 +166,7 @@ bool convert_match(const YamlNode& config, const Context& context, Draft& stage)
   return true;
 }
 
-// Metrics are a map by name, and each has its own block.
+// Converts Promtail's map of metrics by name to one block per metric.
 bool convert_metrics(const YamlNode& config, const Context& context, Draft& stage) {
   std::vector<const YamlMember*> metrics;
   for (const YamlMember& metric : config.members) metrics.push_back(&metric);

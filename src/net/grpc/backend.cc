@@ -131,7 +131,7 @@ void Backend::greeted(const ClientConnection* connection) {
 }
 
 void Backend::lost(const ClientConnection* connection) {
-  if (connection != connection_.get()) return;  // A newer connection has replaced it.
+  if (connection != connection_.get()) return;  // A newer connection has replaced the lost one.
   if (state_ == State::connecting) {
     // This endpoint accepts connections but doesn't work, so the next attempt begins with another.
     if (std::erase(endpoints_, endpoint_) > 0) endpoints_.push_back(endpoint_);

@@ -229,7 +229,7 @@ std::shared_ptr<Backend> Channel::make_backend(std::vector<Endpoint> endpoints) 
 }
 
 void Channel::backend_changed() {
-  is_stale_ = true;  // The name may mean another machine by now.
+  is_stale_ = true;  // The host name may resolve differently by now.
   place_waiting();
 }
 

@@ -19,7 +19,7 @@ struct PendingCall {
   std::list<std::shared_ptr<PendingCall>>::iterator at;  // The call's place in the channel's list.
   bool is_listed = false;
   std::string method;
-  std::shared_ptr<Outgoing> request;  // Null for a streaming call.
+  std::shared_ptr<Outgoing> request;  // The request message; null for a streaming call.
   CallOptions options;
   Compression compression = Compression::none;
   SteadyTime deadline = SteadyTime::max();

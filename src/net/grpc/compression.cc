@@ -70,7 +70,7 @@ Result<std::string> decompress_zstd_with(ZSTD_DCtx* context, std::string_view me
   std::string out;
   ZSTD_inBuffer in{message.data(), message.size(), 0};
   while (true) {
-    // One byte more tells whether there is more than allowed.
+    // One byte beyond the limit reveals a message that is too large.
     room = std::min(std::max(room, first_guess_min), size_max + 1);
     size_t left = 0;
     bool is_full = false;

@@ -24,7 +24,7 @@ struct Stream : http2::Stream {
   explicit Stream(size_t message_bytes_max) : reader(message_bytes_max) {}
 
   std::string encoding;   // The value of grpc-encoding.
-  MessageReader reader;   // Its next message triggers `on_readable`.
+  MessageReader reader;   // A complete message triggers `on_readable`.
   size_t held_bytes = 0;  // Received bytes not yet credited to the flow control window.
 };
 

@@ -13,7 +13,7 @@ class Lifetime {
   enum class Step : uint8_t {
     none,
     drain,  // The client is asked to open another connection.
-    close,  // The grace period is over.
+    close,  // The grace period is over, so the connection is closed.
   };
 
   // `spread` is a jitter from -1 to 1, so that connections that began together don't end together.

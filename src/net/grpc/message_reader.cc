@@ -39,7 +39,7 @@ Status MessageReader::begin_message() {
   return {};
 }
 
-// Stops when there are messages enough; the rest stays in `piece`.
+// Stops once `ready_max` messages are waiting; the unread bytes stay in `piece`.
 Status MessageReader::read(std::string_view& piece) {
   while (!piece.empty() && ready_.size() < ready_max) {
     if (prefix_size_ < prefix_bytes) {

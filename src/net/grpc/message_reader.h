@@ -50,7 +50,7 @@ class MessageReader {
   Message message_;
   size_t filled_ = 0;
   std::list<Message> ready_;
-  std::string backlog_;  // Data that arrived when there were enough messages.
+  std::string backlog_;  // Data not parsed yet, since enough messages were waiting.
   size_t backlog_begin_ = 0;
 };
 

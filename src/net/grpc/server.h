@@ -31,12 +31,12 @@ namespace alloy::net::grpc {
 
 // Information about a call, besides its messages.
 struct Call {
-  std::string method;  // "/package.Service/Method"
+  std::string method;  // The full name, such as "/package.Service/Method".
   // Names are in lower case. Values of "-bin" fields are already decoded from base64.
   Headers metadata;
-  std::string authority;                    // The name that the client called.
-  std::string remote_address;               // "127.0.0.1:41234"; "@" for a unix socket.
-  std::string client_common_name;           // From the verified client certificate.
+  std::string authority;           // The name that the client called.
+  std::string remote_address;      // The peer, such as "127.0.0.1:41234"; "@" for a unix socket.
+  std::string client_common_name;  // From the verified client certificate.
   SteadyTime deadline = SteadyTime::max();  // When the client stops waiting.
   StopToken stop;  // Triggered when the client leaves, the deadline passes or the server closes.
   std::shared_ptr<const void> sender;  // The caller, as the server's CallGate identified it.
@@ -46,11 +46,11 @@ struct Call {
 // any thread.
 class CallGate {
  public:
-  // The sender of a call, or the answer if the call is refused.
+  // The caller's identity, or the status with which the call is refused.
   using Sender = std::expected<std::shared_ptr<const void>, Status>;
 
   virtual ~CallGate() = default;
-  // Must not block. Returns nothing if only identify_slowly() can tell.
+  // Authenticates a call without blocking. Returns nothing if identify_slowly() is needed.
   virtual std::optional<Sender> identify(const Call& call) const = 0;
   virtual Task<Sender> identify_slowly(Call call) const = 0;
   // Returns an object that reserves memory for a call until it is answered.
@@ -66,7 +66,7 @@ struct Reply {
 
   Status status;
   std::string message;  // Sent only if the status is ok.
-  Headers metadata;     // Headers before the message.
+  Headers metadata;     // Headers sent before the response message.
   Headers trailers;     // Headers after the message.
 };
 
@@ -88,10 +88,10 @@ struct Method {
 inline Method unary(UnaryHandler handler) { return {.unary = std::move(handler)}; }
 inline Method streaming(StreamHandler handler) { return {.streaming = std::move(handler)}; }
 
-// Settings for the age and pings of connections. Zero disables the first three.
+// Settings for the age and pings of connections. Zero disables a max_connection_* limit.
 struct ServerKeepalive {
   Duration max_connection_idle{};       // A connection this long without calls is closed.
-  Duration max_connection_age{};        // Even a busy one is closed at this age, +/- 10%.
+  Duration max_connection_age{};        // Even a busy connection closes at this age, +/- 10%.
   Duration max_connection_age_grace{};  // Extra time for calls in progress at that age.
   Duration time = 2h;                   // The client is pinged after this much silence.
   Duration timeout = 20s;               // The client has this long to answer a ping.
@@ -101,7 +101,7 @@ struct ServerKeepalive {
 
 struct ServerOptions {
   std::string listen_address = "127.0.0.1:0";  // host:port; host may be empty (every address).
-  std::string unix_socket;                     // If set, it replaces `listen_address`.
+  std::string unix_socket;                     // A socket path to use instead of `listen_address`.
   std::optional<TlsServerOptions> tls;
   Logger logger = {};  // Logs certificate files that fail to reload.
 
@@ -117,7 +117,7 @@ struct ServerOptions {
   Duration stall_timeout = 1min;  // How long an incomplete request may go without new data.
   unsigned connections_max = 10'000;
   unsigned streams_max = 1'000;     // Calls side by side on one connection.
-  size_t head_bytes_max = 1 << 20;  // Metadata of one call.
+  size_t head_bytes_max = 1 << 20;  // The metadata limit per call.
   ServerKeepalive keepalive;
   // The maximum size of a read or write system call; 0 means a sensible default.
   size_t read_buffer_bytes = 0;

@@ -33,8 +33,8 @@ http2::SessionSettings settings_of(const ServerOptions& options) {
           .write_bytes = options.write_buffer_bytes};
 }
 
-// Returns null if too many answers wait for their clients. A confirmation is never refused, because
-// its data would be sent again.
+// Returns null if too many responses wait to be sent. A small acknowledgement is never refused,
+// because the client would send its data again.
 std::shared_ptr<Outgoing> charged(std::shared_ptr<Outgoing> message,
                                   const std::shared_ptr<ServerContext>& context) {
   constexpr size_t confirmation_bytes_max = 1 << 10;

@@ -109,7 +109,8 @@ class ServerConnection final : public Connection {
   PingPolicy pings_;
   bool is_abused_ = false;
   bool is_draining_ = false;
-  SteadyTime last_call_at_ = SteadyTime::max();  // While draining: when new calls are refused.
+  // While draining, new calls are refused from then on.
+  SteadyTime last_call_at_ = SteadyTime::max();
 };
 
 }  // namespace alloy::net::grpc

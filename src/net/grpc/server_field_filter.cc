@@ -11,7 +11,7 @@ namespace {
 constexpr size_t frame_head_bytes = 9;
 constexpr size_t frame_payload_bytes_max = 16 << 10;
 constexpr uint64_t field_text_bytes_max = 64 << 10;
-// A client that sends more in one head loses its connection after all.
+// A client that sends more than this in one header block is disconnected after all.
 constexpr uint64_t dropped_field_bytes_max = 16 << 20;
 // The placeholder exceeds HPACK's dynamic table, so it empties it as the real text would.
 constexpr size_t stand_in_bytes = 4097;

@@ -12,10 +12,10 @@ namespace alloy::net::grpc {
 // with them is left for nghttp2 to find.
 class FieldFilter {
  public:
-  // Returns the bytes to go on with, which are valid until the next call. As long as every head
-  // fits into one frame, nothing is copied.
+  // Returns the filtered bytes, which are valid until the next call. Nothing is copied as long as
+  // every header block fits into one frame.
   std::string_view pass(std::string_view data);
-  // Tells whether a name or value stands in for one that was taken out.
+  // Tells whether a header name or value is a placeholder for one that the filter has removed.
   static bool is_stand_in(std::string_view text);
 
  private:

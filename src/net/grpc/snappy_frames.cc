@@ -114,7 +114,7 @@ std::string compress_snappy_frames(std::string_view message) {
           return content + size;
         });
     ChunkType type = compressed;
-    // It saves too little to be worth decompressing.
+    // A chunk stays uncompressed if compression saves too little to be worth decompressing.
     if (size >= piece.size() - piece.size() / 8) {
       type = uncompressed;
       size = piece.size();

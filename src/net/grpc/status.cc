@@ -56,7 +56,7 @@ std::optional<Duration> decode_retry_info(std::string_view encoded) {
   return delay;
 }
 
-// Any{type_url = 1, value = 2}
+// Decodes a google.protobuf.Any, whose fields are type_url = 1 and value = 2.
 std::optional<StatusDetail> decode_any(std::string_view encoded) {
   ProtobufReader any(encoded);
   StatusDetail detail;
@@ -114,7 +114,7 @@ std::string decode_message(std::string_view text) {
   return out;
 }
 
-// Status{code = 1, message = 2, details = 3}
+// Encodes a google.rpc.Status, whose fields are code = 1, message = 2 and details = 3.
 std::string encode_details(const Status& status) {
   if (!status.retry_delay && status.details.empty()) return {};
   ProtobufWriter out;

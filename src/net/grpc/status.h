@@ -33,7 +33,7 @@ struct [[nodiscard]] Status {
   std::vector<StatusDetail> details = {};  // All details except RetryInfo.
 
   bool is_ok() const { return code == Code::ok; }
-  // "rpc error: code = Unavailable desc = try later"
+  // Returns a text such as "rpc error: code = Unavailable desc = try later".
   std::string to_string() const;
   bool operator==(const Status&) const = default;
 };

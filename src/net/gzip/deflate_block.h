@@ -16,7 +16,7 @@ namespace alloy::net {
 // A block is a list of items: one per literal byte, and two per repeat (size and distance). All
 // items have the same type, so they are counted and written without a branch.
 struct DeflateItem {
-  // Bytes and sizes have the numbers of RFC 1951, section 3.2.5. Those of distances follow them.
+  // Literals and lengths use the symbols of RFC 1951, section 3.2.5. Distance symbols follow.
   static constexpr size_t first_distance_symbol = 286;
   static constexpr size_t symbol_count = first_distance_symbol + 30;
 

@@ -34,8 +34,8 @@ class RepeatFinder {
   // The hashes read this many bytes, so no repeat is found closer than that to the end.
   static constexpr size_t hashed_bytes = 32;
 
-  // Only what is from `begin` to `end` is read. When the text goes on in other memory, the new
-  // `begin` must stand for a multiple of repeat_distance_max bytes behind the previous one.
+  // Only the bytes from `begin` to `end` are read. If the text continues in other memory, the new
+  // `begin` must lie a multiple of repeat_distance_max bytes after the previous one in the text.
   void set_text(const char* begin, const char* end) {
     begin_ = begin;
     end_ = end;
@@ -49,7 +49,7 @@ class RepeatFinder {
     if (first_bytes<5>(at) != first_bytes<5>(at - distance)) return {};
     Repeat best = measure(at, distance);
     best = longer(best, measure(at, replace(long_slot(at), at)));
-    // The last bytes of a number often match by chance, and lead to a poor place.
+    // Also try two bytes later, since a number's last bytes often match a poor position by chance.
     best = longer(best, measure(at + 2, replace(long_slot(at + 2), at + 2)));
     short_slot(at + 1) = long_slot(at + 1) = place_of(at + 1);
     short_slot(at + 2) = place_of(at + 2);
@@ -58,7 +58,7 @@ class RepeatFinder {
   }
 
  private:
-  using Slot = uint16_t;  // The lowest bits of a place in the text.
+  using Slot = uint16_t;  // The lowest bits of an offset in the input.
   static constexpr int short_bits = 14;
   static constexpr int long_bits = 13;
   static constexpr size_t block_bytes = 64;

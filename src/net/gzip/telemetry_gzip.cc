@@ -74,7 +74,7 @@ class Deflater {
   BitWriter& out_;
   uint32_t checksum_ = 0;
   RepeatFinder finder_;
-  std::array<DeflateItem, block_items + 3> items_;  // The last step may add four items.
+  std::array<DeflateItem, block_items + 3> items_;  // The last match search may add four items.
 };
 
 void deflate_pieces(const Pieces& text, Deflater& deflater) {

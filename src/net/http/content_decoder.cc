@@ -169,12 +169,12 @@ void BodySink::keep_within(uint64_t memory_limit) {
   unchecked_size_max_ = std::max(into_->capacity(), large_body);
 }
 
-// A string that grows holds its bytes twice for a moment. So the last step comes at half the limit,
-// and goes beyond it; memory that is never written to costs nothing.
+// A growing string briefly holds its bytes twice. So its last growth comes at half the limit, and
+// reserves more than the limit; memory that is never written to costs nothing.
 Result<> BodySink::make_room(std::string& target, size_t size) {
   if (const size_t next = target.size() + size; next > unchecked_size_max_) {
-    // The resident memory includes all other bodies that are arriving, but not the copies that
-    // this one and another make when they grow.
+    // Resident memory covers all other arriving bodies, but not the temporary copies that this
+    // buffer and another need in order to grow.
     if (resident_bytes() + 2 * next > resident_bytes_max_)
       return std::unexpected(Error::postponed("not enough memory for the response"));
     unchecked_size_max_ = next + large_body / 4;

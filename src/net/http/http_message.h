@@ -67,7 +67,7 @@ class BodyReader {
   // The next bytes; empty at the end. Fails when the peer broke off, was too slow (timeout) or sent
   // more than the server's limit (full).
   virtual Task<Result<std::string>> read() = 0;
-  // All that is left, at most `size_max` bytes (more: kind full).
+  // Reads the rest of the body. Fails with ErrorKind::full beyond `size_max` bytes.
   virtual Task<Result<std::string>> read_all(size_t size_max);
   // Sets the timeout of each read(), instead of the server's. Zero disables it, for streams that
   // may be silent.
@@ -90,7 +90,7 @@ class BodyWriter {
   virtual void set_trailers(Headers trailers) = 0;
 };
 
-// A body that is there already.
+// Returns a reader for a body that is already in memory.
 std::unique_ptr<BodyReader> make_body(std::string content);
 
 // A request as a handler sees it.

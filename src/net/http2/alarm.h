@@ -1,5 +1,4 @@
-// One timer for all that a connection waits for: moving it costs nothing as long as it would not
-// ring earlier than it does anyway.
+// One timer for all deadlines of a connection. Rescheduling it is free unless it must fire earlier.
 #pragma once
 
 #include <functional>
@@ -12,13 +11,13 @@ namespace alloy::net::http2 {
 // All methods must be called on the strand.
 class Alarm {
  public:
-  // `ring` is called on `strand` and looks for itself what is due.
+  // The callback `ring` is called on `strand`, and has to find out itself what is due.
   Alarm(AnyExecutor strand, Clock& clock, std::function<void()> ring);
   ~Alarm();
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  // Rings at `when` at the latest, perhaps also before.
+  // Schedules the callback for `when` at the latest; it may also run earlier.
   void set(SteadyTime when);
   // Stops the alarm permanently.
   void stop();

@@ -58,16 +58,16 @@ class Session : public std::enable_shared_from_this<Session> {
   bool send(Stream& stream, std::shared_ptr<Outgoing> piece);
   // Ends the body that a stream sends.
   void end_sending(Stream& stream);
-  // Sends nothing until the caller's turn on the strand is over, so that all goes out together.
+  // Delays writes until the caller's handler on the strand returns, so they go out together.
   void gather_writes();
 
  protected:
   friend struct SessionCallbacks;
   enum class Side : uint8_t { client, server };
-  // Says whether a head is followed by what is in `out` and `out_trailers`.
+  // Says whether the headers are followed by a body and trailers (`out`, `out_trailers`).
   enum class Follows : uint8_t { nothing, body };
 
-  // `initial` has been read from the socket already.
+  // Starts the session. `initial` holds bytes that were already read from the socket.
   void open(Side side, std::string_view initial = {});
   // Sends what there is to send, as far as the socket takes it.
   void flush();
@@ -78,7 +78,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Call this when a stream's `out` has more data, or has ended.
   void resume(const Stream& stream);
   void reset(const Stream& stream, uint32_t error_code);
-  // Sends nothing more of a stream, and lets go of this borrowed piece.
+  // Stops sending on a stream, and releases the caller's buffer `piece`.
   void release(Stream& stream, const Outgoing* piece);
   Stream* find(int32_t id);
   // These let the peer send `size` more bytes: on one stream, and on the whole connection.
@@ -127,7 +127,8 @@ class Session : public std::enable_shared_from_this<Session> {
   virtual void after_reading() {}  // Called when all available input is handled.
   virtual void closed() = 0;       // Called after all streams have closed.
   virtual bool wants_heartbeat() const { return true; }
-  // Does what is due, which may be to close, and says when to look again.
+  // Does the timed work that is due, which may close the session, and returns when to call it
+  // again.
   virtual SteadyTime look(SteadyTime now) = 0;
 
   const AnyExecutor strand_;

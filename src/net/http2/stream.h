@@ -29,7 +29,7 @@ struct Outgoing {
   size_t taken = 0;  // The bytes of `prefix` and `body` that the session has consumed.
 };
 
-// Clients and servers add what they need.
+// The common state of an HTTP/2 stream, which clients and servers extend.
 struct Stream {
   Stream() = default;
   virtual ~Stream() = default;
@@ -44,14 +44,14 @@ struct Stream {
 
   int32_t id = -1;
   bool is_closed = false;
-  uint64_t reads_before = 0;  // The session's number of reads when it sent the request.
+  uint64_t reads_before = 0;  // The session's count of reads when the request was sent.
 
-  // Incoming data.
+  // The following members describe the incoming data.
   size_t head_bytes = 0;
   bool has_head = false;
   bool is_in_ended = false;
-  bool is_in_refused = false;         // Whatever else comes is thrown away.
-  std::function<void()> on_readable;  // Called once: at the end, or when a subclass has news.
+  bool is_in_refused = false;         // Further incoming data is discarded.
+  std::function<void()> on_readable;  // Called once, on new data or the stream's end.
 
   // Outgoing data.
   std::list<std::shared_ptr<Outgoing>> out;
@@ -59,7 +59,7 @@ struct Stream {
   bool is_out_ended = false;
   bool is_out_broken = false;  // Reset the stream after `out`, to mark the body as incomplete.
   Headers out_trailers;
-  std::function<void()> on_writable;  // Called once, when nearly all is sent, or at the end.
+  std::function<void()> on_writable;  // Called once, when the output drains or the stream ends.
 };
 
 // A header field to send. `Repeats::seldom`: not worth a place in the table that both sides keep.

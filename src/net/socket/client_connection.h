@@ -29,13 +29,12 @@ class ClientConnection {
       std::vector<Destination> destinations, SteadyTime deadline, StopToken stop);
   virtual ~ClientConnection() = default;
 
-  // From here on every wait ends at another deadline. A deadline that has passed closes the
-  // connection.
+  // Sets the deadline for all later waits. A deadline that has passed closes the connection.
   virtual void set_deadline(SteadyTime deadline) = 0;
   // From here on everything goes through TLS. `server_name`: to ask for and to verify, where the
   // options name none.
   virtual Task<Result<>> start_tls(TlsClientOptions options, std::string server_name) = 0;
-  // At least one byte; 0 when the peer has finished sending.
+  // Reads at least one byte, or returns 0 when the peer has finished sending.
   virtual Task<Result<size_t>> read(char* data, size_t size) = 0;
   virtual Task<Result<>> write(std::string_view data) = 0;
   // Tells the peer that no more is coming.

@@ -12,7 +12,7 @@ struct Deadline::State {
   asio::steady_timer timer;
   std::function<void()> on_expired;
   TimePoint when = TimePoint::max();
-  TimePoint armed_for = TimePoint::max();  // max: the timer is not running.
+  TimePoint armed_for = TimePoint::max();  // TimePoint::max() if the timer isn't running.
 };
 
 Deadline::Deadline(AnyExecutor strand, std::function<void()> on_expired)

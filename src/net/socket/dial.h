@@ -17,8 +17,8 @@ struct DialOptions {
   std::optional<TlsClientOptions> tls;
 };
 
-// Looks the name up on `blocking`, takes the address that answers first and, if wanted, shakes
-// hands.
+// Resolves the name on `blocking`, connects to the first address that answers, and does the TLS
+// handshake if one is configured.
 Task<Result<std::unique_ptr<ClientConnection>>> dial(DialOptions options, AnyExecutor blocking,
                                                      SteadyTime deadline, StopToken stop);
 

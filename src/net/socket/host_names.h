@@ -19,7 +19,7 @@ class HostNames {
   struct Options {
     Clock& clock;
     AnyExecutor executor;
-    Lookup lookup;             // Called for a few addresses at a time.
+    Lookup lookup;             // Resolves addresses; only a few calls run at a time.
     size_t size_max = 10'000;  // The number of addresses whose names are remembered.
     Duration timeout = 250ms;  // The longest wait for the name server.
   };

@@ -15,7 +15,7 @@ class SocketStream;
 
 struct PassedConnection {
   std::shared_ptr<SocketStream> stream;
-  std::optional<TlsServerOptions> tls;  // The TLS options that it was accepted with.
+  std::optional<TlsServerOptions> tls;  // The TLS options the connection was accepted with.
 };
 
 // These functions are defined in kept_ports.cc, since connections are kept together with their

@@ -27,7 +27,8 @@ struct KeptSocket {
   BoundPort where;
   int descriptor = -1;
   int original = -1;  // The old server's descriptor; the socket isn't given out until it closes.
-  std::optional<PassedConnection> connection = {};  // If set, it replaces the descriptors.
+  // If set, it is used instead of the descriptors.
+  std::optional<PassedConnection> connection = {};
   bool is_passed_over = false;  // A new socket has this port, with another protocol or address.
 
   void close() const {
@@ -38,7 +39,7 @@ struct KeptSocket {
 struct KeptSockets {
   Mutex mutex;
   std::vector<KeptSocket> all GUARDED_BY(mutex);
-  // The key is a descriptor that a server has got. It may have been closed since.
+  // The ports by the descriptors that were given to servers, which may have closed them since.
   std::map<int, BoundPort> given GUARDED_BY(mutex);
 };
 
@@ -191,7 +192,7 @@ Task<> KeptPorts::keep_closed_by(Task<> closing) {
 }
 
 Task<> KeptPorts::wait_until_taken(StopToken stop) const {
-  // A socket that was passed over is unlikely to be taken, and data sent to it would be lost.
+  // A socket that the new servers didn't take is closed early, since data sent to it would be lost.
   const auto keeps_any_after = [this](Duration waited) {
     KeptSockets& kept = kept_sockets();
     const MutexLock lock(kept.mutex);

@@ -26,7 +26,7 @@ class KeptPorts {
   void keep(const BoundPort& where);
   // Keeps all listening sockets that are closed by the end of this task.
   Task<> keep_closed_by(Task<> closing);
-  // Some components only listen once they run. This waits for them, but only for a few seconds.
+  // Waits a few seconds for components to take the kept ports, as some only listen once they run.
   Task<> wait_until_taken(StopToken stop) const;
 
   // Returns the kept descriptor for this address, or -1. Closes kept sockets that conflict.

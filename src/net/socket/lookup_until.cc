@@ -22,7 +22,7 @@ struct Lookup {
 
 Task<Addresses> await_lookup(std::shared_ptr<Lookup> lookup, std::string host, SteadyTime deadline,
                              StopToken stop) {
-  constexpr Duration longest = std::chrono::hours(1);  // No resolver takes that long.
+  constexpr Duration longest = std::chrono::hours(1);  // No DNS lookup takes an hour.
   const Duration left =
       std::clamp<Duration>(deadline - real_clock().steady(), Duration::zero(), longest);
   const Wake wake = co_await lookup->done.wait(std::move(stop), left);

@@ -18,8 +18,8 @@ using boost::system::error_code;
 
 namespace {
 
-// The next destination is tried after the first delay, or after the second if the latest attempt
-// has at least connected.
+// These are the delays before the next address is tried in parallel. The longer one applies if the
+// latest attempt has at least connected.
 constexpr Duration overlap_after = 250ms;
 constexpr Duration overlap_after_connected = 2s;
 constexpr size_t proxy_answer_bytes_max = 16 << 10;

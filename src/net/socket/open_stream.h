@@ -1,5 +1,5 @@
-// Opens the connections of clients: finds the address that answers, passes a proxy, and shakes
-// hands.
+// Opens client connections: finds a reachable address, tunnels through a proxy, and does the TLS
+// handshake.
 #pragma once
 
 #include <memory>

@@ -90,7 +90,7 @@ class SocketStream {
   Socket& socket() { return socket_; }
   bool is_open() const { return socket_.is_open(); }
   bool is_secure() const { return tls_ != nullptr; }
-  // "127.0.0.1:41234"; "@" for a unix socket.
+  // Returns the peer's address, such as "127.0.0.1:41234", or "@" for a unix socket.
   const std::string& remote_address() const { return remote_address_; }
   std::string local_address() const;
   // The reason why the last transfer failed.

@@ -1,6 +1,6 @@
-// A server that has been asked to stop still serves its open connections for some seconds, so that
-// a reload fails no request. It lacks any guard that its successor has got, so a new guard ends
-// that time for all servers of the process. Their senders try again, and reach the successors.
+// A server that was asked to stop still serves its open connections for some seconds, so that a
+// reload fails no request. It lacks its successor's new authentication settings, so adding one ends
+// that time for all servers of the process. Their clients retry, and reach the successors.
 #pragma once
 
 #include <functional>

@@ -68,7 +68,7 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
   std::once_flag decided;
   bool hands_over = false;
 
-  // The decision is made once, so that all callers agree.
+  // Tells whether the port goes to another server. This is decided once, so that all callers agree.
   bool is_handing_over() {
     std::call_once(decided, [this] { hands_over = port && is_changing_hands(*port); });
     return hands_over;
@@ -78,7 +78,7 @@ struct StreamServer::State : std::enable_shared_from_this<State> {
     if (options.on_refused) options.on_refused(rejection_name(reason), remote, detail);
   }
   void take(tcp::socket socket, TaskGroup& group, const StopToken& stop);
-  // A connection that is `kept` takes the place of the socket.
+  // If `kept` is set, that existing connection is served instead of `socket`.
   static Task<> serve_one(std::shared_ptr<State> self, tcp::socket socket, StopToken stop,
                           std::shared_ptr<SocketStream> kept = nullptr);
 };

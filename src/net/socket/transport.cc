@@ -25,8 +25,8 @@ constexpr Duration linger_timeout = 1s;
 constexpr size_t goodbye_bytes_max = 256 << 10;
 // The kernel buffers at most this much of the expected data before it wakes the reader.
 constexpr size_t kept_back_max = 1 << 20;
-// Limits that wait, since the peer may be slow, and Linux before 4.18 has no room for the data. A
-// shorter time would cost more: the timer wakes a thread about once in this time.
+// The longest that the kernel may hold data back: the peer may be slow, and Linux before 4.18 can't
+// buffer it all. A shorter time would cost more, as the timer wakes a thread about once per period.
 constexpr Duration kept_back_time_max = 250ms;
 
 std::unexpected<Error> timed_out(std::string_view step) {
@@ -157,7 +157,7 @@ class TimedStream final : public Transport {
     wake_at(1);
     if (!more && is_read_expired_)
       more = co_await receive(data + filled, size - filled, 0, timeout);
-    // What has come is worth returning; the next call meets the same error.
+    // If some bytes have arrived, return them; the next call gets the same error.
     if (!more && filled == 0) co_return more;
     co_return filled + more.value_or(0);
   }

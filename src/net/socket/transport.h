@@ -23,7 +23,7 @@ class Transport {
                                            std::shared_ptr<TlsContext> tls);
   virtual ~Transport() = default;
 
-  // Fails with kind timeout or failed; nothing can be done then but to close.
+  // Does the handshake. After an error (kind timeout or failed), only closing is possible.
   virtual Task<Result<>> handshake(Duration timeout) = 0;
   // Reads at least one byte, or 0 once the peer has finished. A zero timeout means no limit.
   virtual Task<Result<size_t>> read(char* data, size_t size, Duration timeout) = 0;
@@ -35,8 +35,8 @@ class Transport {
   // Writes both texts completely. Fails if the peer accepts nothing for `timeout`.
   virtual Task<Result<>> write(std::string_view first, std::string_view second,
                                Duration timeout) = 0;
-  // Says goodbye and closes. Lingering first reads what the peer is still sending, for a moment:
-  // otherwise the connection would be reset, and the reset could overtake our answer.
+  // Closes the connection gracefully. Lingering first reads, for a moment, what the peer is still
+  // sending: otherwise the connection would be reset, and the reset could overtake our answer.
   enum class Goodbye : unsigned char { plain, lingering };
   virtual Task<> shut_down(Goodbye goodbye) = 0;
   // Makes a read or write in progress fail.

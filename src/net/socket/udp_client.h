@@ -1,4 +1,4 @@
-// Sends datagrams to one peer and takes its answers, for protocols of our own making.
+// A UDP client for one peer, for protocols that this program implements itself.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,7 @@ class UdpClient {
   UdpClient(const UdpClient&) = delete;
   UdpClient& operator=(const UdpClient&) = delete;
 
-  // Errors are those of earlier datagrams, too: "write udp 127.0.0.1:53: connection refused".
+  // Errors may stem from an earlier datagram: "write udp 127.0.0.1:53: connection refused".
   Result<> send(std::string_view datagram);
   // Waits for the peer's next datagram. Fails with ErrorKind::timeout or stopped.
   Task<Result<std::string>> receive(SteadyTime deadline, StopToken stop);

@@ -22,7 +22,7 @@ struct UdpSocket::State {
   uint32_t dropped = 0;
   bool is_stopped = false;
   bool is_sealed = false;
-  // A socket that is kept for another server isn't sealed, so senders could feed this one for ever.
+  // Limits the draining of a socket kept for another server, as senders could feed it for ever.
   int64_t bytes_left = INT64_MAX;
 };
 
@@ -79,7 +79,8 @@ Task<Result<UdpSocket::Datagram>> UdpSocket::receive(char* data, size_t size, St
       .size = got, .sender = sender_text(state->sender), .sender_port = state->sender.port()};
 }
 
-// The server reads the waiting datagrams even from a kept socket, which may find no successor.
+// Waiting datagrams are read even if the socket is kept for a reload, as no server may take it
+// over.
 Result<UdpSocket::Datagram> UdpSocket::receive_rest(char* data, size_t size) {
   if (!std::exchange(state_->is_stopped, true)) {
     const int socket = state_->socket.native_handle();
@@ -87,7 +88,7 @@ Result<UdpSocket::Datagram> UdpSocket::receive_rest(char* data, size_t size) {
     asio::socket_base::receive_buffer_size buffer;
     error_code ignored;
     state_->socket.get_option(buffer, ignored);
-    // Asio reports half of what Linux holds.
+    // Asio reports half of the real size of Linux's receive buffer.
     if (!state_->is_sealed) state_->bytes_left = 2 * int64_t{buffer.value()};
   }
   Datagram datagram = receive_now(data, size);

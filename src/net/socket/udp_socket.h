@@ -12,7 +12,7 @@ namespace alloy::net {
 
 class UdpSocket {
  public:
-  // Binds; `buffer_bytes` is how much the kernel keeps for us, as far as it is willing.
+  // Binds a socket. `buffer_bytes` is the receive buffer to ask for; the kernel may grant less.
   static Result<std::unique_ptr<UdpSocket>> open(AnyExecutor executor, const std::string& address,
                                                  int buffer_bytes);
   ~UdpSocket();

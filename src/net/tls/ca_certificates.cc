@@ -112,7 +112,7 @@ std::set<std::string> paths_in_folders() {
 }  // namespace
 
 CaCertificates::CaCertificates(std::string_view pem) {
-  ERR_set_mark();  // The caller may be in the middle of a handshake.
+  ERR_set_mark();  // Keep the OpenSSL errors of a handshake that may be in progress.
   for (const std::string_view block : certificate_blocks(pem)) add(decode_block(block));
   ERR_pop_to_mark();
 }
@@ -128,7 +128,7 @@ std::shared_ptr<const CaCertificates> CaCertificates::of_system() {
   };
   static Known known;
   const MutexLock lock(known.mutex);
-  // Finding none may come from a shortage of descriptors, which passes.
+  // An empty result isn't final, since it may be due to a temporary lack of file descriptors.
   if (!known.certificates || known.certificates->is_empty())
     known.certificates = std::make_shared<CaCertificates>(system_ca_certificates());
   return known.certificates;

@@ -17,7 +17,7 @@ class FreshTls {
   explicit FreshTls(Logger logger, Clock& clock = real_clock())
       : logger_(std::move(logger)), clock_(clock) {}
 
-  // Null: no TLS.
+  // Sets the certificates; null turns TLS off.
   void set(std::shared_ptr<TlsContext> context);
   // Returns the current certificates. The old ones are kept while the new ones can't be read, and
   // each new reason is logged.
@@ -26,7 +26,7 @@ class FreshTls {
   std::shared_ptr<TlsContext> last() const;
 
  private:
-  // Returns why the files can't be read, or an empty text if they can or the reason is known.
+  // Returns why the TLS files can't be read, or "" if they can or the error isn't new.
   std::string check_files();
 
   const Logger logger_;

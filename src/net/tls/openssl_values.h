@@ -1,4 +1,4 @@
-// Values of OpenSSL's, for the files that use it.
+// Helpers for OpenSSL's data types, for the files that use the library.
 #pragma once
 
 #include <memory>
@@ -37,7 +37,7 @@ Result<> present_certificate(void* context, OwnCertificate own);
 // Returns and clears the last error on this thread.
 std::string last_openssl_error();
 
-// Says in Go's words what a text with one of OpenSSL's errors of a connection means.
+// Translates OpenSSL's error text for a connection into Go's wording.
 std::string tls_error_text(std::string_view detail);
 
 }  // namespace alloy::net

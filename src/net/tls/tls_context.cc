@@ -136,7 +136,7 @@ Result<> TlsContext::use_client_ca() {
     if (parsed) SSL_CTX_add_client_CA(server_ctx(context_), parsed.get());
   }
   ERR_clear_error();
-  // A file that is empty lets nobody in, instead of everybody with a public certificate.
+  // An empty CA file admits nobody, rather than everybody with a publicly issued certificate.
   const bool names_none = ca.empty() && options_.client_ca_file.empty();
   verifier_ = std::make_shared<const Verifier>(Verifier::Options{
       .peer = Verifier::Peer::client,

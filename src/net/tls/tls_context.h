@@ -44,7 +44,7 @@ class TlsContext {
   void* context_ = nullptr;
   std::shared_ptr<const Verifier> verifier_;
   const std::shared_ptr<const void> handshake_ticket_ = std::make_shared<char>();
-  std::map<std::string, std::pair<int64_t, int64_t>> files_;  // Time and size of each file.
+  std::map<std::string, std::pair<int64_t, int64_t>> files_;  // Each file's mtime and size.
 };
 
 // Checks what can be checked without reading files, with Grafana Alloy's texts.

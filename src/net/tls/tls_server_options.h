@@ -27,9 +27,9 @@ struct TlsServerOptions {
   std::string client_ca_pem;
   std::string client_ca_file;
   ClientAuth client_auth = ClientAuth::no_client_cert;
-  std::vector<std::string> cipher_suites;            // Go's names; empty: the library's choice.
-  std::vector<std::string> curve_preferences;        // CurveP256, CurveP384, CurveP521, X25519.
-  TlsVersion min_version = TlsVersion::unspecified;  // Unspecified: TLS 1.2.
+  std::vector<std::string> cipher_suites;      // Go's cipher names; empty for OpenSSL's defaults.
+  std::vector<std::string> curve_preferences;  // CurveP256, CurveP384, CurveP521, X25519.
+  TlsVersion min_version = TlsVersion::unspecified;  // The default is TLS 1.2.
   TlsVersion max_version = TlsVersion::unspecified;
 };
 

@@ -7,7 +7,7 @@
 namespace alloy::net {
 
 struct TlsState {
-  std::string version;          // "TLS 1.3"
+  std::string version;          // A name such as "TLS 1.3".
   int64_t earliest_expiry = 0;  // The first expiry of a peer's certificate, in Unix seconds.
   // The time when the verified chain expires; Go's zero time if nothing was verified.
   int64_t chain_expiry = -62'135'596'800;
@@ -15,7 +15,7 @@ struct TlsState {
   std::string fingerprint_sha256;
   std::string subject;
   std::string issuer;
-  std::string dns_names;  // The names are joined by commas.
+  std::string dns_names;  // The DNS names, joined by commas.
 };
 
 // Reads the state from a connection's SSL* after the handshake. `is_verified` says whether

@@ -23,13 +23,13 @@ constexpr int security_bits_min = 80;
 // The peer's own certificate comes first, and a trusted one last.
 using CertificateChain = std::span<X509* const>;
 
-// What a chain has to prove.
+// The requirements that a certificate chain is verified against.
 struct Claim {
   Verifier::Peer peer;
   NameMatch name;  // A client's certificate needs no matching name.
 };
 
-// Checks what holds for a certificate wherever it stands in a chain.
+// Checks the rules that apply to every certificate, whatever its position in the chain.
 int check_certificate(X509* certificate, Verifier::Peer peer) {
   const uint32_t flags = X509_get_extension_flags(certificate);
   if ((flags & EXFLAG_INVALID) != 0) return X509_V_ERR_INVALID_EXTENSION;
@@ -60,7 +60,7 @@ int check_name_constraints(X509* issuer, CertificateChain below, NameMatch name)
   return name == NameMatch::subject ? X509_V_ERR_PERMITTED_VIOLATION : X509_V_OK;
 }
 
-// Checks that the certificate at this place may vouch for those before it.
+// Checks that the certificate at index `at` may be the issuer of those before it in the chain.
 int check_issuer(CertificateChain chain, size_t at, NameMatch name) {
   X509* const issuer = chain[at];
   // Only a trusted certificate may be so old that it has no basic constraints.
@@ -218,7 +218,7 @@ void Verifier::install(void* context) const {
 }
 
 bool expect_name(void* parameters, std::string_view name) {
-  // OpenSSL only carries the name to the verifier, so it may be an address, too.
+  // OpenSSL only passes the name on to our verifier, so it may also be an IP address.
   return !name.empty() && X509_VERIFY_PARAM_set1_host(static_cast<X509_VERIFY_PARAM*>(parameters),
                                                       name.data(), name.size()) == 1;
 }

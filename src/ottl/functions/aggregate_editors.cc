@@ -97,7 +97,7 @@ size_t merge(NumberDataPoint& into, const std::vector<const NumberDataPoint*>& p
   return points.size();
 }
 
-// Histograms are summed, whatever the function.
+// Histograms are always summed, whichever aggregation function was asked for.
 template <class Point>
 size_t merge(Point& into, const std::vector<const Point*>& points, std::string_view,
              Scratch& scratch, size_t scratch_max) {
@@ -128,7 +128,8 @@ Result<Value> merge_equal(const Call& call, Context& context) {
         if (is_new) groups.emplace_back();
         groups[found->second].push_back(&point);
       }
-      // The sum of two exponential buckets that lie far apart has all those between them.
+      // Merging exponential buckets that lie far apart creates all between them, so memory is
+      // limited.
       const size_t scratch_max = std::is_same_v<Point, ExponentialHistogramDataPoint>
                                      ? context.scratch.bytes() + merged_bytes_max
                                      : SIZE_MAX;

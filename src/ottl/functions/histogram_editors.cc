@@ -222,8 +222,8 @@ class Spreader {
     return static_cast<size_t>(std::ranges::lower_bound(bounds_, value) - bounds_.begin());
   }
 
-  // Distributes values by the share of the bucket's width below each bound; "random" moves the
-  // edges randomly. The last place gets the remainder of rounding, so that nothing is lost.
+  // Distributes a bucket's count over the new buckets by overlap; "random" shifts the edges
+  // randomly. The last bucket gets the rounding remainder, so that nothing is lost.
   void spread(const Bucket& bucket) {
     const size_t first = place_of(bucket.lower);
     const size_t last = place_of(bucket.upper);
@@ -232,7 +232,7 @@ class Spreader {
       const double part = (bounds_[place] - bucket.lower) / (bucket.upper - bucket.lower);
       double until = std::clamp(part, 0.0, 1.0) * static_cast<double>(bucket.count);
       if (method_ == "random") until += std::uniform_real_distribution(-0.5, 0.5)(random_);
-      // An infinite width makes it NaN, and a double can't hold every count.
+      // `until` is NaN for a bucket of infinite width, and a double can't hold every count.
       until = std::round(until);
       uint64_t total = given;
       if (until >= static_cast<double>(bucket.count))

@@ -95,7 +95,7 @@ Result<Value> sorted(const Call& call, Context& context) {
   if (list->empty()) return Value(AnyValue::array(context.scratch));
   const AnyValue copy = AnyValue::of(*const_cast<AnyArray*>(list)).deep_copy(context.scratch);
   AnyArray& elements = copy.as_array();
-  // A list in the data passes unsorted. In a list that the statement spells out, it is an error.
+  // An unsortable list from the data is returned as it is. A literal one is an error.
   const auto compounds = static_cast<size_t>(std::ranges::count_if(elements, is_compound));
   if (compounds > 0 && compounds < elements.size() && call.elements_of(0) != nullptr) {
     return fail("lists, maps and bytes can't be sorted among other values");

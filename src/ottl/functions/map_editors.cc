@@ -109,7 +109,7 @@ Result<Value> keep_keys(const Call& call, Context& context) {
 
 Result<Value> keep_matching_keys(const Call& call, Context& context) {
   TRY(const auto pattern, call.pattern(1, context));
-  // A search that is refused says nothing about its key.
+  // A search that the budget refuses doesn't prove a mismatch, so its key is kept.
   const EvaluationBudget* const budget = ThreadBudget::current();
   return remove_pairs(call, context, [&](const otlp::KeyValue& pair) {
     return !pattern->matches(pair.key) && (budget == nullptr || !budget->is_spent());
@@ -164,7 +164,7 @@ class Flattener {
     return {};
   }
 
-  // A long key is copied for everything below it, also for empty maps.
+  // Limits the total size of flattened keys, since a long key is copied for each nested value.
   Result<> charge(std::string_view key) {
     key_bytes_ += key.size();
     if (key_bytes_ <= key_bytes_max) return {};

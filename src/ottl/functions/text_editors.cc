@@ -53,8 +53,8 @@ Result<const SearchExpression*> glob_of(const Call& call, Context& context,
   return made.get();
 }
 
-// Returns the result of a replacement: it applies the function at `index`, if there is one, and
-// then the format after it.
+// Returns the final replacement text: applies the optional function in argument `index`, and then
+// the format in the next argument.
 Result<std::string> finished(const Call& call, size_t index, std::string_view text,
                              Context& context) {
   if (!call.has(index)) return std::string(text);
@@ -121,7 +121,7 @@ Result<std::optional<std::string>> replaced(const Call& call, size_t function,
                                             const SearchExpression& pattern, std::string_view text,
                                             std::string_view replacement, Context& context) {
   const OutputLimit limit(text.size() + replacement.size());
-  // There can be a match at each byte, and each `$` can stand for all that matched.
+  // In the worst case, every byte matches, and each `$` expands to the whole match.
   const bool is_simple =
       !call.has(function) && limit.allows((text.size() + 1) * (replacement.size() + 1));
   if (text.data() == nullptr) text = "";

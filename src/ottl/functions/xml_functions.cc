@@ -11,7 +11,7 @@
 namespace alloy::ottl {
 namespace {
 
-// {tag, content, attributes, children}; names lose their prefixes.
+// Converts an element to {tag, content, attributes, children}, without namespace prefixes.
 AnyValue element_map(pugi::xml_node element, Context& context) {
   Scratch& scratch = context.scratch;
   std::string content;
@@ -127,7 +127,7 @@ Result<Value> get_xml(const Call& call, Context& context) {
   TRY(const std::string_view text, call.text(0, context));
   pugi::xml_document document;
   TRY(const auto matches, search(call, text, EmptyText::is_empty_document, document));
-  // Matches can contain each other.
+  // The output is limited, since nested matches can multiply the text.
   const OutputLimit limit(text.size());
   std::string found;
   for (const pugi::xpath_node& match : matches) {

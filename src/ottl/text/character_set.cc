@@ -26,7 +26,7 @@ class Converter {
 
   std::string convert(std::string_view bytes) const {
     std::string out;
-    char* next = const_cast<char*>(bytes.data());  // iconv() only reads what it is given.
+    char* next = const_cast<char*>(bytes.data());  // iconv() doesn't modify its input.
     size_t left = bytes.size();
     while (left > 0) {
       char buffer[1024];

@@ -28,7 +28,7 @@ using GrokDefinitions = std::span<const std::pair<std::string, std::string>>;
 
 class GrokPattern {
  public:
-  // `definitions` come before those that are built in.
+  // The patterns in `definitions` take precedence over the built-in ones.
   static Result<GrokPattern> create(std::string_view pattern, GrokNames names,
                                     GrokDefinitions definitions);
 

@@ -101,7 +101,7 @@ Result<char> leef_delimiter(std::string_view text) {
   return fail(fmt::format("invalid delimiter {}", quote(text)));
 }
 
-// "GET /a\"b" with the escapes of Apache; advances behind the closing quote.
+// Consumes a quoted field with Apache's escapes, such as "GET /a\"b", and returns its content.
 Result<std::string> take_quoted(std::string_view& text) {
   if (!text.starts_with('"')) return fail("a quoted field is expected");
   std::string field;

@@ -112,7 +112,7 @@ class Parser {
     return {};
   }
 
-  // Checks that the node can be part of a calculation, as what is in parentheses.
+  // Checks that the node can be an arithmetic operand, which the content of parentheses must be.
   Result<> expect_operand(const Node& node) const {
     switch (node.kind) {
       case Kind::call:

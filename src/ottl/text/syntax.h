@@ -14,21 +14,21 @@ namespace alloy::ottl {
 
 struct Node {
   enum class Kind : uint8_t {
-    // These kinds are values.
+    // The following node kinds stand for values.
     nil,
     text,
     integer,
     real,
     boolean,
     bytes,
-    list,        // `children` are the elements.
+    list,        // A list, whose elements are `children`.
     map,         // `names` are the keys, `children` the values.
     symbol,      // An enumerator, or the name of a function as an argument.
     path,        // `names` are the segments, `children` the keys after them.
     call,        // `text` is the function, `names` and `children` are the arguments.
     arithmetic,  // `operation` applies to two children.
     sign,        // A unary '+' or '-' with one child.
-    // These kinds are conditions.
+    // The following node kinds are conditions.
     comparison,  // `operation` compares two children.
     both,        // The operator `and`.
     either,      // The operator `or`.
@@ -40,7 +40,7 @@ struct Node {
   char operation = 0;  // One of + - * / = ! < >, or 'l' for <= and 'g' for >=.
   uint32_t offset = 0;
   std::string text;
-  int64_t integer = 0;  // Also holds a boolean, as 0 or 1.
+  int64_t integer = 0;  // The value of an integer, or of a boolean (0 or 1).
   double real = 0;
   std::vector<std::string> names;
   std::vector<Node> children;

@@ -16,16 +16,16 @@ class TimeFormat {
   // Fails for unknown directives and for digits, which would be taken for a layout of Go.
   static Result<TimeFormat> create(std::string_view format);
 
-  // Describes an error that create() accepts, or returns an empty text.
+  // Returns a warning about a flaw in the format that create() tolerates, or an empty text.
   static std::string find_warning(std::string_view format);
 
   const std::string& text() const { return text_; }
-  // Numbers need no leading zeros.
+  // Returns the layout for parsing, in which numbers need no leading zeros.
   const TimeLayout& reading() const { return reading_; }
   // Rewrites what strptime accepts but reading() doesn't: blanks before numbers, offsets with a
   // colon or without minutes, short years in %D, and the names of a language, if one is given.
   std::string respell(std::string_view text, const DateNames* names) const;
-  // Returns the directive that stands for a part of reading(), or else that part.
+  // Returns the strptime directive for a part of the Go layout reading(), or else that part.
   std::string directive_for(std::string_view layout_part) const;
   std::string write(const ZonedTime& time) const;
 

@@ -8,7 +8,7 @@ namespace {
 
 constexpr int64_t day_seconds = 86'400;
 
-// Tells whether two days look different in the layout.
+// Tells whether the time layout includes the date.
 bool shows_date(const TimeLayout& layout) {
   return layout.format({.seconds = 0}) != layout.format({.seconds = 400 * day_seconds});
 }
@@ -44,8 +44,8 @@ const TimeZonePointer& TimeParser::default_zone() const {
 }
 
 Result<Moment> TimeParser::parse(std::string_view text, const TimeZone& zone, Clock& clock) const {
-  // Most texts need no other spelling. Those of another language are never tried as they are,
-  // because one of its names may be the English name of another month.
+  // Most times parse without rewriting. Those in another language are always translated first,
+  // because a foreign month name may be the English name of another month.
   std::string respelled = names_ ? format_->respell(text, &*names_) : std::string();
   std::string_view read = names_ ? respelled : text;
   auto parsed = layout_.parse(read, zone, zone);

@@ -23,7 +23,7 @@ constexpr std::string_view rules_text =
 
 struct Rule {
   std::string expression;
-  // For the name and up to four version parts. If one is empty, its capture group is used.
+  // Replacements for the name and up to four version parts. An empty one means the capture group.
   std::array<std::string, 5> replacements;
 };
 

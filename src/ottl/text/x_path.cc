@@ -35,8 +35,8 @@ std::string without_literals(std::string_view path) {
   return plain;
 }
 
-// Splits at the separators outside of literals and brackets. A bracket that closes what was open
-// before ends the last part.
+// Splits at the separators outside of literals and brackets. An unmatched closing bracket ends the
+// last part.
 std::vector<std::string_view> split_path(std::string_view path, char separator) {
   const std::string plain = without_literals(path);
   std::vector<std::string_view> parts;

@@ -1,4 +1,4 @@
-// Estimates the work of predicates that the numbers of nodes, children and levels don't show.
+// Estimates the cost of XPath predicates beyond what node, child and level counts show.
 #pragma once
 
 #include <pugixml.hpp>
@@ -23,19 +23,20 @@ class PredicateCost {
     double nodes = 1;
     double text_bytes = 0;
     double compared_nodes = 0;  // The nodes reached by a path of `compared_names_`.
-    double relative_bytes = 0;  // The longest text of an element in `read_relatives_`.
+    double relative_bytes = 0;  // The longest text of any element named in `read_relatives_`.
   };
   void add_predicate(std::string_view written);
   Subtree measure(pugi::xml_node node, double attributes_above, double& steps) const;
 
   bool reads_attributes_above_ = false;
   bool reads_text_above_ = false;
-  // The names in predicates that compare two paths, which compares each pair of their nodes.
+  // Names in predicates that compare two paths, which costs a comparison per pair of nodes.
   Names compared_names_;
   // The text of elements with these names is read again for each sibling, or each node below them.
   Names read_siblings_;
   Names read_ancestors_;
-  // The last names of paths that climb and then descend, such as ../../a. Any node may read them.
+  // The final names of paths that go up and then down, such as ../../a. Any node may read those
+  // elements.
   Names read_relatives_;
 };
 

@@ -31,7 +31,7 @@ class ArgumentType {
   Converted<Value> accept_from(size_t level, const Value& value) const;
 
   std::vector<ValueType> containers_;  // The lists and objects, from the outermost one.
-  Accept accept_innermost_ = nullptr;  // Null accepts everything.
+  Accept accept_innermost_ = nullptr;  // Checks the innermost type; null accepts any.
   bool allows_null_ = false;
   bool is_credential_ = false;  // The argument's name suggests a credential.
 };

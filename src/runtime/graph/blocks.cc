@@ -76,7 +76,8 @@ Result<> check_component(const ComponentType* type, std::string_view name,
                 ErrorKind::not_found);
   }
   if (!type->is_community) {
-    if (type->stability >= gate.stability_min) return {};  // Skips formatting the name.
+    // Fast path that avoids formatting the name.
+    if (type->stability >= gate.stability_min) return {};
     return check_stability(fmt::format("component \"{}\"", name), type->stability,
                            gate.stability_min);
   }

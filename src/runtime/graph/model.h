@@ -26,7 +26,7 @@ struct ComponentType;
 
 namespace alloy::runtime {
 
-// A search for a block tries so many names of a reference. No block that loads has more than five.
+// A lookup tries at most this many parts of a dotted reference. Valid block ids have up to five.
 inline constexpr size_t id_names_max = 8;
 
 struct SourcedStatement {
@@ -50,7 +50,7 @@ enum class BlockKind : unsigned char {
   local,
   service,
 };
-// Returns the kind that a name has unless the configuration or the program defines it.
+// Returns the kind of block for a name that neither configuration nor program defines.
 BlockKind kind_of(std::string_view name);
 // Returns the template of a foreach, or null. If there are several, the last one counts.
 const syntax::BlockStatement* template_in(syntax::Body body);

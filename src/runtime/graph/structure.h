@@ -22,21 +22,22 @@ namespace alloy::runtime {
 enum class ModuleKind : unsigned char {
   root,      // The program's own configuration: services and logging belong here.
   isolated,  // A whole configuration without services or arguments, as remotecfg loads it.
-  custom,    // The inside of a custom component.
+  custom,    // The body of a custom component.
   foreach,   // One child of a foreach.
   imported,  // The content of an import: only declares and further imports.
 };
 
-// A text for a module, and what it can see of its surroundings.
+// A module's statements, and the declarations and variables that it sees from outside.
 struct ModuleContent {
   std::vector<SourcedStatement> statements;  // Empty once the structure is built.
   DeclareScopePointer outer_declares;
   std::string module_path;
   std::shared_ptr<const SearchableScope> variables;
   ObjectPointer arguments;             // Null if the module takes no arguments.
-  Occasion occasion = Occasion::load;  // The reason for loading it. Later evaluations are changes.
+  Occasion occasion = Occasion::load;  // Why the module is loaded; later evaluations are changes.
   SingletonContext singleton = {};
-  std::function<Task<>()> stop_senders = nullptr;  // See BlockContext. Only load() may use it.
+  // See BlockContext::stop_senders; only for load().
+  std::function<Task<>()> stop_senders = nullptr;
   bool has_other_variables = false;  // The `variables` have other values than at the last load.
 };
 

@@ -233,7 +233,7 @@ void StructureBuilder::add_component(const Block& block) {
   }
 }
 
-// Data flows between the components on both sides of a local value.
+// A local value passes data on, so it links the components that it refers to with its users.
 void StructureBuilder::follow_locals() {
   const auto is_local = [](const Binding::Use& use) {
     return use.node->kind() == Node::Kind::local;

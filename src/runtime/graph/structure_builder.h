@@ -22,7 +22,7 @@ class StructureBuilder {
 
  private:
   using Block = ModelBlock;
-  // A node that is to become a member.
+  // A node that is yet to be added to the module's graph.
   struct Draft {
     NodePointer node;
     std::shared_ptr<Binding> binding;

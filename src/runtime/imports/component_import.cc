@@ -35,7 +35,7 @@ std::string folder_of(const std::string& url) {
 constexpr Duration ask_again_min = 1s;
 constexpr Duration ask_again_max = 1min;
 
-// The arguments of an import, and what follows from them.
+// The arguments of an import, and the values derived from them.
 struct ModuleRequest {
   std::shared_ptr<const void> arguments;
   std::string id;  // The block's id, such as "import.http.m".
@@ -88,11 +88,11 @@ class ComponentImport final : public ImportSource, public ComponentHost, public 
   Environment& environment_;
   const std::string id_;
   const ComponentType& type_;
-  ModuleLock* const lock_;  // If null, no copies are kept on disk either.
+  ModuleLock* const lock_;  // If null, modules aren't cached on disk either.
   const std::string folder_;
   AnyExecutor strand_;
   Event changed_;
-  AsyncLock applying_;  // Evaluations and catch_up() take turns.
+  AsyncLock applying_;  // Serializes evaluations and catch_up().
 
   Mutex mutex_;
   Progress progress_ GUARDED_BY(mutex_);
@@ -145,7 +145,7 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
   Result<ConfigSource> content = applied ? admitted_content() : std::unexpected(applied.error());
   if (content) co_return *std::move(content);
 
-  // New arguments that don't work are an error, which a copy must not hide.
+  // New arguments that don't work are an error, which the cached copy on disk must not hide.
   const bool may_use_copy = applied || former == nullptr || is_same(former, request);
   std::optional<ConfigSource> copy;
   if (may_use_copy) copy = co_await find_copy(request);

@@ -45,7 +45,7 @@ class GitClone {
     std::string commit;  // The id of the commit that is checked out now.
     // The error if the server could not be reached but a clone of the repository already existed.
     Result<> fetched;
-    bool is_offline = false;  // The error is that of the repository itself, not of a submodule.
+    bool is_offline = false;  // The fetch failed for the repository itself, not a submodule.
   };
   // Fetches all branches and tags and checks the revision out. If that fails, what was checked out
   // before stays as it was. Errors: `invalid revision "x"`, what the remote or libgit2 says, or

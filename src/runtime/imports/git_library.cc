@@ -55,7 +55,7 @@ bool is_damage(int area, int code) {
 Result<const GitLibrary*> git_library() {
   struct Loaded {
     Mutex mutex;
-    std::optional<GitLibrary> git GUARDED_BY(mutex);  // Never changes once it has a value.
+    std::optional<GitLibrary> git GUARDED_BY(mutex);  // Never changes once it is loaded.
   };
   static Loaded loaded;
   MutexLock lock(loaded.mutex);
@@ -68,7 +68,7 @@ Result<const GitLibrary*> git_library() {
 std::unexpected<Error> git_failure(const GitLibrary& git, int code) {
   const git_error* last = git.error_last();
   if (last == nullptr || last->message == nullptr) return fail(fmt::format("git: error {}", code));
-  // Nobody can tell which part of such a URL is its password.
+  // libgit2's message is replaced, since the password in a malformed URL can't be found and hidden.
   if (std::string_view(last->message).starts_with("malformed URL"))
     return fail("the URL of the repository or the proxy is malformed; a login may need %-escapes");
   if (is_damage(last->klass, code)) return fail(last->message, ErrorKind::invalid);

@@ -126,7 +126,7 @@ Result<ConfigSource> read_inside(const std::string& folder, const std::string& p
   return content;
 }
 
-// A trial's clones outlast its other folders, because the reload's commit fetches from them.
+// Clones made in a trial load outlive its other folders, since the real reload fetches from them.
 const std::string& folder_for_clones(const Environment& environment) {
   return environment.preparation != nullptr ? environment.preparation->folder->path
                                             : environment.options.storage_path;
@@ -229,7 +229,8 @@ class GitSource final : public ImportSource {
     GitClone* clone = keeps_apart ? &next_clone_ : &clone_;
     auto updated = co_await clone->update(wanted, stop, silence_max);
     const bool is_same_revision = !wanted.is_commit && wanted == present_arguments().wanted();
-    // Until a fetch has worked, `next_clone_` is left from an earlier run, and may be outdated.
+    // Until a fetch succeeds, `next_clone_` is left over from an earlier process, and may be
+    // outdated.
     has_fetched_next_ |= keeps_apart && updated && !updated->is_offline;
     if (keeps_apart && (!updated || (!has_fetched_next_ && is_same_revision))) {
       const Error reason = updated ? updated->fetched.error() : updated.error();

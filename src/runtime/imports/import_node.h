@@ -44,15 +44,17 @@ class ImportNode final : public Node {
     std::string refusal = {};  // Empty until a reload has refused the content.
   };
   std::optional<Offer> open_offer() const;
-  // Does nothing if another content has been offered since.
+  // Records that a reload refused this content, unless newer content has been offered since.
   void refuse_offer(const ConfigSource& content, std::string_view reason);
   void renew_offer();
 
-  // A module in a mount may change together with texts, so the controller decides when it is used.
+  // A module may change together with other files in its mount, so the controller decides when to
+  // apply it.
   std::string mount() const { return source_->mount(); }
-  // Returns the content in the snapshot if it is new. With --config.on-failure=keep, it offers it.
+  // Returns the module's content in the file snapshot if it is new. With --config.on-failure=keep,
+  // it also proposes the content to the controller.
   Task<std::optional<ConfigSource>> read_again(FileSnapshotPointer files);
-  // Without --config.on-failure=keep, this lets the import use the content.
+  // Lets the import use the content. Only applies without --config.on-failure=keep.
   void permit(const ConfigSource& content);
 
   // The reason why imported content isn't used, worded for the log and for the health.
@@ -92,7 +94,7 @@ class ImportNode final : public Node {
 
   std::atomic<bool> is_evaluated_ = false;  // An evaluation has succeeded at least once.
   std::atomic<bool> nested_failed_ = false;
-  AsyncLock loading_;  // Evaluations and changes of the content load one after another.
+  AsyncLock loading_;  // Serialises the loads of evaluations and content changes.
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::string module_path_ GUARDED_BY(mutex_);

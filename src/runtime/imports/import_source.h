@@ -23,8 +23,8 @@ class ImportSource {
   // Calls `on_content` whenever there is new content, and `on_error` when it can't be got.
   virtual Task<> run(std::function<Task<>(ConfigSource)> on_content,
                      std::function<void(const Error&)> on_error, StopToken stop) = 0;
-  // Is called with content that is about to be used. A source that has kept the files beside it
-  // apart until now puts them in place, and returns the content as it lies there.
+  // Called just before content is used. A source that has staged the module's other files moves
+  // them into place, and returns the content at its final location.
   virtual Task<Result<ConfigSource>> install(ConfigSource content) { co_return content; }
   // Stores content that proved to be a valid module, so that a later start works without the
   // source.
@@ -32,7 +32,7 @@ class ImportSource {
   virtual bool has_task() const { return true; }
   // Tells whether the content comes from a server.
   virtual bool is_remote() const { return false; }
-  // Tells whether the content has been put together with a part that is empty.
+  // Tells whether the content was built from an expression with a part that turned out empty.
   virtual bool has_gap() const { return false; }
   virtual bool is_secret() const { return false; }
   // The next three methods are only for sources whose files are in a mount (file_snapshot.h).

@@ -88,7 +88,8 @@ Task<Result<>> apply_arguments(Component* component, std::shared_ptr<const void>
   const AnyExecutor own = co_await boost::asio::this_coro::executor;
   const auto application = std::make_shared<Application>();
   {
-    // If the caller is on the strand, the coroutine runs under this ceiling until it first waits.
+    // If the caller is on the strand, the coroutine runs under this memory limit until it first
+    // waits.
     const MemoryCeiling ceiling(ceiling_bytes);
     const CompilationStop compilation_stop(std::move(stop));
     boost::asio::co_spawn(strand ? strand : own,

@@ -1,4 +1,4 @@
-// Gives a component its arguments, under a ceiling of memory.
+// Applies arguments to a component, under a memory limit.
 #pragma once
 
 #include "component/component.h"
@@ -9,10 +9,10 @@ struct Environment;
 
 enum class Building : unsigned char { new_node, existing_node };
 
-// Returns the ceiling for decoding or applying the arguments of one component: 1 GiB, plus a copy
-// of all that the program holds. It is less if the other components of the load have taken much.
-// Between loads, new targets and passwords must reach existing components whatever others build, so
-// only new ones share a ceiling then.
+// Returns the memory limit for decoding or applying one component's arguments: 1 GiB, plus a copy
+// of all that the program holds. It is less if the load's other components have taken much. Between
+// loads, only new components share a limit, since new targets and passwords must always reach
+// existing ones.
 uint64_t component_ceiling_bytes(const Environment& environment, Building building);
 Error component_ceiling_error();
 

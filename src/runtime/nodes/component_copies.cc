@@ -46,7 +46,7 @@ Outcome ComponentNode::forecast(Arguments arguments) {
   const auto* const running =
       find_node<ComponentNode>(*environment_.forecast_of, join_path(module_id_, id()));
   std::optional<Value> exports = running != nullptr ? running->value() : std::nullopt;
-  // A reader in a module only exports its new text when that module is loaded.
+  // A component that reads text inside a module only exports the new text when that module loads.
   const auto texts = running != nullptr ? running->environment_.prepared_texts.get() : nullptr;
   if (const std::string global_id = join_path(module_id_, id());
       texts && texts->contains(global_id))
@@ -71,8 +71,8 @@ ComponentNode::Arguments ComponentNode::borrow_from_running() {
   return running->arguments_;
 }
 
-// A discovery only exports once it runs. A renamed one begins with the targets that it had, so that
-// its users are tried with them, and miss none at the commit.
+// A discovery only exports once it runs. A renamed one starts with its former targets, so that its
+// dependants are checked with them, and lose none when the reload is applied.
 void ComponentNode::inherit_exports() {
   Preparation* const preparation = environment_.preparation;
   const auto prepared = environment_.inherited_exports.get();
@@ -99,8 +99,8 @@ void ComponentNode::inherit_exports() {
   preparation->lacks_exports = true;
 }
 
-// Tells whether this trial copy has read a text that the running node has refused and that the
-// trial leaves out.
+// Tells whether this trial copy of a component has read content that the running one has refused,
+// and that the trial reload excludes.
 bool ComponentNode::has_read_held_text() {
   const Preparation& preparation = *environment_.preparation;
   const std::string global_id = join_path(module_id_, id());
@@ -131,7 +131,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   preparation.note_changed_guard(*type_.arguments, running_arguments.get(), arguments.get());
   Result<> accepted = check_without_building(arguments.get());
   if (accepted) accepted = co_await build_instance(arguments);
-  // A reader that has got no text still has the exports of the running node.
+  // If a dry-run copy has read no text, it still has the exports of the running node.
   if (accepted && exports_only_texts(type_) && health_state() != HealthState::unhealthy) {
     const MutexLock lock(mutex_);
     preparation.readings[global_id] = {arguments, exports_of_copy ? exports_of_copy : exports_};
@@ -140,8 +140,8 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
   // users of a new component then wait and aren't tried.
   if (!accepted && accepted.error().kind() == ErrorKind::stopped) accepted = {};
   if (Result<> met = preparation.review_copy(global_id); accepted) accepted = std::move(met);
-  // An update keeps a component's receiver, so the running exports stay and its users aren't
-  // copied. They also stay if the new arguments lead to a text that is held back.
+  // An update keeps a component's receiver, so the running exports stay valid and its users need no
+  // trial copy. The exports also stay if the new arguments read a text that is held back.
   if (running_exports && (takes_telemetry(type_) || has_read_held_text()))
     set_exports(std::move(running_exports));
   co_return outcome_of(running_arguments ? "updating" : "building", accepted);
@@ -149,7 +149,7 @@ Task<Outcome> ComponentNode::prepare(Arguments arguments, Arguments running_argu
 
 Outcome ComponentNode::check_standby(const BlockContext& context) const {
   auto arguments = decode_arguments(context);
-  // The exports of other singletons are unknown here.
+  // Skip the check if the arguments use another singleton's exports, which are unknown here.
   const auto* const scope = dynamic_cast<const NodeScope*>(context.scope.get());
   if (scope != nullptr && !scope->lacking_path().empty()) return {};
   if (!arguments) return std::unexpected(std::move(arguments).error());

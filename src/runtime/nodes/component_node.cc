@@ -178,11 +178,11 @@ Task<std::string> ComponentNode::shut_for_new_guards(BlockContext context) {
   co_return warning;
 }
 
-// `before` is null for a new component.
+// Warns of authentication settings that were removed. `before` is null for a new component.
 void ComponentNode::warn_of_removed_guards(const void* before, const void* after) {
   auto warnings = environment_.guarded_ports.take_over(guards_by_port(*type_.arguments, after));
   if (environment_.is_first_load_of_program) return;
-  // An updated component is compared with itself: another address may use the same port number.
+  // After an update, compare with the old arguments, as two addresses may share a port number.
   if (before != nullptr) {
     const auto own = find_removed_guards(*type_.arguments, before, after);
     warnings = {own.begin(), own.end()};
@@ -227,7 +227,8 @@ Task<Outcome> ComponentNode::update(std::shared_ptr<Instance> instance, Argument
   if (type_.exports != nullptr && takes_telemetry(type_)) {
     ++environment_.pipeline_updates;
     auto* const gate = environment_.options.services.find<HandoverGate>();
-    // In a standstill the gate is already closed, and waiting here would end the standstill.
+    // While a load has frozen the pipelines, the gate is already closed, and waiting would unfreeze
+    // them.
     if (gate != nullptr && is_running_ && !is_in_standstill()) closure = co_await gate->close();
   }
   const Result<> updated = co_await apply_to(instance.get(), arguments);

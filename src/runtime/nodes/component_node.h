@@ -22,7 +22,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
 
   const ComponentType& type() const { return type_; }
   bool is_authenticator() const;
-  bool lets_nobody_in() const;  // Can only be true for an authenticator.
+  bool lets_nobody_in() const;  // True for an authenticator that refuses all clients.
   bool has_guard() const;
   // Returns the arguments and exports, or nothing before the component has been built.
   std::optional<ComponentValues> values() const;
@@ -31,18 +31,18 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   // Checks the arguments of a singleton that runs on another node, without building it.
   Outcome check_standby(const BlockContext& context) const;
   bool has_ended() const { return has_task() && !is_running_; }
-  // Tells whether the component must be closed and rebuilt after a failed update: its old port must
-  // not keep serving with the key, labels or outputs that were meant for the new port, nor without
-  // a guard that it was meant to get.
+  // Tells whether the component must be closed and rebuilt after a failed update. Its old port must
+  // not keep serving with the key, labels or outputs meant for the new port, nor without
+  // authentication that it was meant to get.
   bool is_half_moved() const { return is_half_moved_; }
   // Returns the numbers of the ports that the component's arguments name.
   std::set<std::string> ports() const;
   // Tells whether the copy has the same arguments, apart from durations and sizes in bytes. These
   // choose no destination.
   bool differs_only_in_amounts(const ComponentNode& copy) const;
-  // Notes the guards with which the component runs, or would run if it were switched on.
+  // Records the authentication settings that the component has, or would have if it were enabled.
   void note_guards(const BlockContext& context);
-  // See text_offers.h.
+  // The following methods handle new file contents that wait to be applied; see text_offers.h.
   std::optional<TextOffer> open_offer();
   void read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files);
   std::string mount() const;
@@ -125,7 +125,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   std::atomic<bool> is_singleton_ = false;
   std::atomic<bool> is_half_moved_ = false;
   GuardsInText guards_in_text_;
-  uint64_t pipeline_updates_ = 0;  // Environment::pipeline_updates at the last good evaluation.
+  uint64_t pipeline_updates_ = 0;  // The pipeline update count at the last good evaluation.
 
   mutable Mutex mutex_;
   std::shared_ptr<Instance> instance_ GUARDED_BY(mutex_);
@@ -135,7 +135,7 @@ class ComponentNode final : public Node, public SingletonHost, public PreparedHo
   std::shared_ptr<const void> exports_ GUARDED_BY(mutex_);
   std::shared_ptr<const void> offered_ GUARDED_BY(mutex_);
   std::shared_ptr<const std::set<std::string>> refused_change_ GUARDED_BY(mutex_);
-  // The parts change one after another during an update, so the API shows these until it has ended.
+  // The API shows this snapshot during an update, in which the live fields change one by one.
   std::unique_ptr<const Shown> before_update_ GUARDED_BY(mutex_);
   mutable std::optional<Value> exports_value_ GUARDED_BY(mutex_);
 };

@@ -28,7 +28,7 @@ class LoggingNode final : public PassiveNode {
   const bool is_copy_;
 };
 
-// The node of the `tracing` block, which sets the sampling and receivers of the own traces.
+// The node of the `tracing` block, which sets the sampling and receivers of the program's traces.
 class TracingNode final : public PassiveNode {
  public:
   TracingNode(Environment& environment, std::weak_ptr<NodeOwner> owner)

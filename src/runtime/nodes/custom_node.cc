@@ -136,7 +136,7 @@ Task<std::string> CustomNode::shut_for_new_guards(BlockContext context) {
   const auto inner = module();
   const StructurePointer running = inner != nullptr ? inner->structure() : nullptr;
   if (running == nullptr) co_return "";
-  // Without its declare, the module can only get new guards through its arguments.
+  // Without its declare block, the module can only get new access settings through its arguments.
   const bool is_declared = source.block != nullptr && !source.block->body.empty();
   ModuleContent content = content_of(is_declared ? text_of(source) : text_of(*running), context);
   if (!is_declared) content.occasion = Occasion::change;
@@ -204,7 +204,7 @@ Task<> CustomNode::close() {
 }
 
 void CustomNode::discard(WallTime now) {
-  const auto ended = module();  // Destroyed after the lock is released.
+  const auto ended = module();  // The module is destroyed after the lock is released.
   health_.switched_off(now);
   MutexLock lock(mutex_);
   module_.reset();

@@ -66,7 +66,8 @@ ModuleContent content_of(const syntax::BlockStatement& block, const std::string&
                          const Value& item, const BlockContext& context) {
   const auto variables = std::make_shared<ModuleVariables>(context.scope);
   variables->set(var, item);
-  // A variable named `argument` hides the module's arguments, so their empty choices don't apply.
+  // A loop variable named `argument` hides the module's arguments, so forget which of them are
+  // empty.
   if (var == "argument") variables->set(std::string(empty_choices_name), Value());
   return {.statements = statements_of(block.body, context.file),
           .outer_declares = context.declares,
@@ -167,7 +168,7 @@ bool ForeachNode::awaits_first_items() const {
   return running == nullptr || !running->modules().empty();
 }
 
-// The items are unknown, so a guard that depends on one is in doubt.
+// The foreach items are unknown here, so authentication that depends on one is uncertain.
 Task<std::string> ForeachNode::shut_for_new_guards(BlockContext context) {
   const syntax::BlockStatement* const block = template_in(context.block->body);
   std::string reason;
@@ -204,7 +205,7 @@ Task<Outcome> ForeachNode::load_children(BlockContext context, const syntax::Blo
       std::ranges::count_if(names, [&](const auto& name) { return previous.contains(name); }));
   room.begin(staying);
   const auto may_add = [&] {
-    // A trial has all children, because a plan would show those that it lacks as removed.
+    // A trial load builds all children, or the reload plan would show the missing ones as removed.
     if (environment_.preparation != nullptr) return true;
     room.look_again(staying + added.size());
     return room.admit();

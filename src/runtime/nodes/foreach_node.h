@@ -67,7 +67,7 @@ class ForeachNode final : public Node {
   mutable Mutex mutex_;
   // The key is the name that distinguishes the children: "foreach_a_1".
   Modules children_ GUARDED_BY(mutex_);
-  TargetRoom room_ GUARDED_BY(mutex_){1};  // As the last evaluation has left it.
+  TargetRoom room_ GUARDED_BY(mutex_){1};  // The memory for children, as of the last evaluation.
   bool is_running_ GUARDED_BY(mutex_) = false;
   bool is_stopping_ GUARDED_BY(mutex_) = false;
   std::shared_ptr<const ForeachArguments> arguments_ GUARDED_BY(mutex_);
@@ -75,13 +75,13 @@ class ForeachNode final : public Node {
 
 // Returns the part of a child's name that represents its item. Equal items have equal parts.
 std::string item_fingerprint(const Value& item, bool hash_strings);
-// Tells whether the item is the address of a server with a password, which no name may spell out.
+// Tells whether the item is a URL with a password, which must not appear in a child's name.
 bool has_password(const Value& item);
 // Numbers the items that have the same fingerprint: "foreach_a_1", "foreach_a_2".
 std::vector<std::string> child_names(std::span<const std::string> fingerprints);
 
-// Renames the folders that children have below `folder` under former names. Format 1 left out the
-// letters outside of ASCII, and up to format 3 no item was hashed for its password (`spelled`).
+// Renames the children's folders below `folder` that have outdated names. Storage format 1 left out
+// non-ASCII letters, and up to format 3 items with a password weren't hashed (`spelled`).
 void take_over_former_folders(const std::string& folder, std::span<const std::string> fingerprints,
                               std::span<const std::string> spelled, const Logger& logger);
 

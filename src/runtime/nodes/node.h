@@ -26,7 +26,7 @@
 
 namespace alloy::runtime {
 
-// Deleted, because the graph must use is_same() to detect changes.
+// equal() is deleted here, because the graph must use is_same() to detect changes.
 bool equal(const Value& left, const Value& right) = delete;
 
 class Module;
@@ -39,7 +39,7 @@ class NodeOwner {
   virtual ~NodeOwner() = default;
   // Called when the node's value, or the components that can be declared with it, have changed.
   virtual void node_changed(Node& node) = 0;
-  // Called when the node can do more than in its last evaluation, although no value has changed.
+  // Called when the node needs another evaluation, although no value has changed.
   virtual void node_due(Node& node) = 0;
 };
 
@@ -48,7 +48,7 @@ struct SingletonContext {
   bool is_inside = false;  // The block is a singleton, or is inside one.
   // The components that the singletons must run together with (cluster/offers.h), or null.
   std::shared_ptr<const std::vector<uint64_t>> group = nullptr;
-  // The block runs on all cluster nodes, but only gets data from `group`.
+  // The block runs on all cluster nodes, but only gets data from the components in `group`.
   bool is_follower = false;
 };
 
@@ -56,7 +56,7 @@ struct SingletonContext {
 struct BlockContext {
   // Null if the configuration has no such block, and defaults apply.
   const syntax::BlockStatement* block;
-  // A local value has this instead of `block`.
+  // The node of a local value has an attribute instead of a `block`.
   const syntax::AttributeStatement* attribute = nullptr;
   syntax::FilePointer file;
   std::shared_ptr<const SearchableScope> scope;
@@ -67,11 +67,11 @@ struct BlockContext {
   std::shared_ptr<EvaluationBudget> budget;
   // Stops the sources that send to the node. Null unless all nodes are being evaluated.
   std::function<Task<>()> stop_senders = nullptr;
-  FileSnapshotPointer files = nullptr;  // Null unless all nodes are being evaluated.
+  FileSnapshotPointer files = nullptr;  // The file snapshot; only set in a full evaluation.
   bool is_sketch = false;               // Values may be unknown (sketch/unknown.h).
 
   Evaluation evaluation() const { return {*scope, file->name(), *budget}; }
-  // A value that fails between loads doesn't shut a server that was deliberately unguarded.
+  // Between loads, a failing value doesn't close a server that deliberately has no authentication.
   GuardsInText::Switch wanted_guards() const {
     return occasion == Occasion::load ? GuardsInText::Switch::in_doubt : GuardsInText::Switch::on;
   }
@@ -88,7 +88,7 @@ struct NodeTask {
 
 // The module's information about a node. Guarded by the module's mutex.
 struct NodeSchedule {
-  uint64_t changed_at = 0;    // When value() last changed, in the module's own time.
+  uint64_t changed_at = 0;    // When value() last changed, by the module's logical clock.
   uint64_t evaluated_at = 0;  // When the last evaluation began.
   SteadyTime requested_at{};  // When a changed dependency last requested an evaluation.
   bool is_busy = false;       // An evaluation outside of a load is under way.
@@ -99,7 +99,7 @@ struct NodeSchedule {
   bool is_waiting = false;    // The last evaluation needed an export that is missing.
   // An evaluation failed temporarily before the module ran, so it is retried at the start.
   bool is_retried_at_start = false;
-  // Why the old block is invalid until the next load, for example because a new one has a guard.
+  // Why the old block is disabled until the next load, e.g. its new version adds authentication.
   std::string shut_reason;
   std::shared_ptr<NodeTask> task;  // Null if the node isn't started.
 };
@@ -135,8 +135,8 @@ class Node : public std::enable_shared_from_this<Node> {
 
   // Brings the node up to date with its block. It is never called concurrently for one node.
   virtual Task<Outcome> evaluate(BlockContext context) = 0;
-  // Is called with a block that has failed. Each server in the node that lacks a guard of that
-  // block keeps its clients out from now on. Returns the reason, or an empty text if none has to.
+  // Is called with a block that has failed. Each server in the node that lacks one of the block's
+  // access settings refuses clients from now on. Returns the reason, or "" if none has to.
   virtual Task<std::string> shut_for_new_guards(BlockContext) { co_return ""; }
   // Returns the value for expressions. If there is none, not even the name exists. Thread-safe.
   virtual std::optional<Value> value() const { return std::nullopt; }
@@ -199,7 +199,7 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
 
   NodeSchedule schedule;
-  Current<NodeFailure> failure;  // Null after a successful evaluation.
+  Current<NodeFailure> failure;  // The last evaluation's error; null if it succeeded.
   // The nodes that the last successful evaluation referred to. This node may still send to them.
   Current<std::vector<std::weak_ptr<const Node>>> used_nodes;
 

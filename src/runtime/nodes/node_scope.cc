@@ -28,7 +28,7 @@ bool is_unusable(const Node& node, std::string_view export_name) {
   return node.is_switched_off() || node.is_left_behind() || node.lacks_export(export_name);
 }
 
-// The values of nodes by the names in their ids.
+// A tree of the nodes' values, with one level per dot-separated part of their ids.
 struct NameTree {
   Value own;
   std::map<std::string_view, NameTree> inner;

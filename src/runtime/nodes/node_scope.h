@@ -64,7 +64,7 @@ class NodeScope final : public SearchableScope {
  private:
   struct Match {
     const Node* node = nullptr;
-    size_t size = 0;  // The number of names in the path that belong to the node.
+    size_t size = 0;  // How many leading names of the path form the node's id.
   };
   // Finds the node whose id begins the path. If several match, the longest id wins.
   Match find(Path path) const;

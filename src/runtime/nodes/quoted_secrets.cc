@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t quoted_size_min = 4;
 constexpr size_t word_size_min = 8;
-// A longer message is left with its beginning, so that the search takes little time.
+// A longer message is truncated, so that the search for secrets stays fast.
 constexpr size_t message_size_max = 4096;
 
 // `type` is null where the schema doesn't say what the value is.

@@ -50,7 +50,7 @@ Evaluated<T> decode_block(const BlockContext& context) {
   return decode<T>(context.block->body, context.evaluation());
 }
 
-// An unknown argument is unknown as a whole, so that an expression notices when it uses one.
+// An argument that isn't known yet is unknown as a whole, so that expressions notice using it.
 Value sketch_argument(const Value* given, const BlockContext& context) {
   Value value = given != nullptr ? *given : Value();
   if (const auto* otherwise = find_attribute(context.block->body, "default"); otherwise && !given)

@@ -1,5 +1,5 @@
-// A trial may wait long for a server, and holds the controller's lock for loads meanwhile. One that
-// can be repeated gives way to a new text that may revoke a password.
+// A dry run of a reload may wait long for a server while it holds the controller's load lock. If it
+// can be repeated, it is cancelled for a new configuration text that may revoke a password.
 #pragma once
 
 #include <memory>
@@ -9,8 +9,8 @@
 
 namespace alloy::runtime {
 
-// Stops the trial if a text that may change a guard, and isn't among the `known`, waits for a
-// decision before `end` is requested.
+// Stops the trial load if a changed text that may affect authentication, and isn't among the
+// `known`, waits to be applied before `end` is requested.
 Task<> stop_for_guard_text(std::shared_ptr<Module> root, TextOffers known, StopSource trial,
                            StopToken end);
 

@@ -141,7 +141,7 @@ std::set<std::string> failed_ids_of(const RunningNodes& nodes) {
   return ids;
 }
 
-// If no copy has failed, only a port that is in use can still refuse the load.
+// If no component failed in the dry run, only a port in use can still make the load fail.
 std::set<std::string> suspected_texts(const RunningNodes& copies, const Preparation& preparation) {
   std::set<std::string> failing = failed_ids_of(copies);
   std::erase_if(failing, [&](const std::string& id) { return preparation.excused.contains(id); });
@@ -242,8 +242,8 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_once(std::shared_ptr<Module> root
   co_return preparation;
 }
 
-// A load may need the offered texts, but one that fails must not block it, unless it is tied to
-// blocks of the load. `prepared` is the answer if that is clear without a trial.
+// A load may need the newly read texts, but a failing text must not block it, unless it is tied to
+// blocks of the load. `prepared` is returned if the result is clear without a trial load.
 Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_texts(std::shared_ptr<Module> root, Next next,
                                                           Prepared prepared) {
   const auto stays = [&](const std::string& id) {
@@ -280,7 +280,7 @@ Task<LoadOrKeep::Prepared> LoadOrKeep::prepare_with_modules(std::shared_ptr<Modu
 
 Task<LoadOrKeep::Prepared> LoadOrKeep::prepare(std::shared_ptr<Module> root, Next next) {
   if (!next.gives_way_beyond) co_return co_await prepare_with_modules(root, std::move(next));
-  // A text that changes all the time would otherwise keep a slow trial from ever ending.
+  // A constantly changing input would otherwise interrupt a slow trial load for ever.
   constexpr int interruptions_max = 4;
   const int interruptions = std::exchange(interruptions_in_a_row_, 0);
   if (interruptions == interruptions_max)
@@ -308,7 +308,7 @@ Task<std::expected<void, Refusal>> LoadOrKeep::load(std::shared_ptr<Module> root
   co_return co_await commit(root, std::move(next), *std::move(prepared));
 }
 
-// Accepts or refuses new texts. A failure that none of them affects doesn't hold them back.
+// Accepts or refuses changed texts, such as watched files. Unrelated failures don't block them.
 Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent in_force,
                                     TextOffers texts, OfferedModules modules) {
   const StopToken stop = environment_.options.stop;
@@ -330,7 +330,7 @@ Task<bool> LoadOrKeep::decide_texts(std::shared_ptr<Module> root, ModuleContent 
         offer.node->refuse(offer, prepared.error().diagnostics.summary());
       continue;
     }
-    // Only a load hands ports over. Without one, only the users of the texts are evaluated.
+    // Only a full load moves ports between components; otherwise just dependents are evaluated.
     if (prepared && !(*prepared)->yielding.empty()) {
       (void)co_await commit(root, next, *std::move(prepared));
       break;

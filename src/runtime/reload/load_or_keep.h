@@ -34,9 +34,9 @@ class LoadOrKeep {
     // the configuration.
     std::shared_ptr<ModuleLock> new_lock;
     bool is_text_new = true;
-    // This token replaces the program's stop token. It is only set when no load need follow.
+    // Replaces the program's stop token. It is only set if the trial needn't be followed by a load.
     std::optional<StopToken> stop = {};
-    // If this is set, the preparation fails when another text changes a guard (giving_way.h).
+    // If set, the trial load fails when another text changes authentication (giving_way.h).
     std::optional<TextOffers> gives_way_beyond = {};
     OfferedModules offered_modules = OfferedModules::all;
     TextOffers texts = {};

@@ -13,7 +13,7 @@
 namespace alloy::runtime {
 namespace {
 
-// A file with running blocks, as the snapshot has it.
+// The newest text, from the file snapshot, of a configuration file whose blocks are running.
 class NewestFile {
  public:
   NewestFile(std::string owner, std::string text) : owner(std::move(owner)), text_(text) {
@@ -53,7 +53,7 @@ class NewestFile {
   std::set<std::string_view> blocks_;  // The views point into `file_`.
 };
 
-// Returns the ids of the outdated nodes of a mount, by the owners of their files.
+// Returns the ids of the nodes whose blocks are outdated in a mount, keyed by their file's owner.
 std::map<std::string, std::set<std::string>> find_outdated_in(
     const std::string& mount, const RunningNodes& all, const std::set<std::string>& config_files,
     const FileSnapshot& files) {

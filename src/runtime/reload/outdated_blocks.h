@@ -16,9 +16,9 @@ namespace alloy::runtime {
 void tie_to_outdated_blocks(TextOffers& texts, const RunningNodes& all,
                             const std::set<std::string>& config_files, const FileSnapshot& files);
 
-// Tells whether the import with this id, or the configuration for "", keeps its former blocks.
+// Tells whether an import, or the main configuration if `id` is "", keeps its former blocks.
 using StaysTest = std::function<bool(const std::string& id)>;
-// Removes and returns the changes with a text that is tied to blocks which stay.
+// Removes and returns the new file contents that belong to changed blocks which aren't loaded yet.
 TextOffers take_held(TextOffers& texts, const StaysTest& stays);
 inline constexpr std::string_view held_reason =
     "it belongs to changed blocks in its ConfigMap that haven't been loaded";

@@ -12,7 +12,7 @@ namespace {
 
 // A sidecar requests the reload within seconds. If none comes, a new token must still be applied.
 constexpr Duration reload_wait_max = 10s;
-// Requests that overlap could otherwise hold a change back for ever.
+// Without this limit, overlapping requests to a server could delay a change for ever.
 constexpr Duration server_wait_max = 1min;
 constexpr int config_attempts_max = 100;
 
@@ -32,7 +32,7 @@ std::set<std::string> texts_in_mount(const TextOffers& texts, const std::string&
   return ids;
 }
 
-// The controller's own function may convert the text, and warns of what it finds.
+// The controller's reader isn't used, since it may convert the text and log warnings.
 std::string hash_on_disk(const std::string& path) {
   const auto source = read_config(path);
   return source ? source->sha256() : "";
@@ -93,7 +93,7 @@ Task<TextOffers> PendingChanges::settle(std::shared_ptr<Module> root, std::set<s
     co_await run_blocking(environment_.options.executor.blocking(), [&] {
       tie_to_outdated_blocks(texts, nodes_of(root), config_files_, *files);
     });
-  // By default, as in Grafana Alloy, no text stays behind because of blocks that aren't loaded.
+  // By default, as in Grafana Alloy, a changed text applies even if related blocks aren't loaded.
   if (!environment_.options.keeps_on_failure)
     for (auto& [id, offer] : texts) offer.is_urgent = true;
   co_return texts;
@@ -114,7 +114,7 @@ bool PendingChanges::may_wait(std::optional<SteadyTime>& since, Duration limit) 
   return now - *since < limit;
 }
 
-// The disk is at least as new as the snapshot, so this misses no change that a text belongs to.
+// The files on disk are at least as new as the snapshot, so no related change is missed.
 Task<bool> PendingChanges::awaits_reload() {
   const std::string hash = co_await run_blocking(environment_.options.executor.blocking(),
                                                  [this] { return hash_on_disk(config_path_); });
@@ -145,11 +145,11 @@ Task<TextChange> PendingChanges::take(std::shared_ptr<Module> root, StopToken st
     for (const auto& [id, own] : mount_by_import)
       if (own == *mount) waiting.insert(id);
     if (!waiting.empty() && !co_await awaits_reload()) waiting.clear();
-    // A new reader in any module would get the generation that the other texts are waiting for.
+    // All imports wait too, or a new file reader in them would see the mount's new version early.
     if (!waiting.empty())
       for (const std::string& id : mount_by_import | std::views::keys) waiting.insert(id);
   }
-  // An ordered evaluation that waits for its module would block all other evaluations there.
+  // An evaluation that must wait for its module's load would block all others in that module.
   const OrderedTexts ordered = find_ordered_texts(root, change);
   change.with_modules.insert(ordered.for_imports.begin(), ordered.for_imports.end());
   for (const std::string& id : ordered.for_imports) {
@@ -183,7 +183,7 @@ Task<> PendingChanges::apply(std::shared_ptr<Module> root, TextChange change) {
     if (auto* const import = find_node<ImportNode>(all, id)) import->permit(content);
 }
 
-// Skips texts that a load may be about to pair with another text read from its snapshot.
+// Applies changed texts, except those that a load may be about to apply together with another.
 bool PendingChanges::export_lone_texts(const std::shared_ptr<Module>& root) const {
   std::optional<std::set<std::string>> mounts;
   return runtime::export_lone_texts(root, [&](const std::string& mount) {

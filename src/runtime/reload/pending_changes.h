@@ -17,7 +17,7 @@ class PendingChanges {
   // `environment` must outlive this object.
   explicit PendingChanges(Environment& environment) : environment_(environment) {}
 
-  // Environment::files is set while the result lives. The next three methods need that.
+  // Sets Environment::files while the result lives, which the next three methods require.
   [[nodiscard]] std::shared_ptr<void> take_snapshot();
   Task<Result<ConfigSource>> read_config(std::string path);
   // Returns all new texts, since any of them may belong to the next configuration.
@@ -42,7 +42,7 @@ class PendingChanges {
   Environment& environment_;
   std::string config_path_;
   std::set<std::string> config_files_;  // Excludes files converted from other formats.
-  std::string config_hash_;  // Texts don't wait for a reload while the files have this hash.
+  std::string config_hash_;  // With this config hash, changed files needn't await a reload.
   std::optional<SteadyTime> awaits_reload_since_;
   std::optional<SteadyTime> awaits_server_since_;
   bool has_waiting_ = false;

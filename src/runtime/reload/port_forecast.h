@@ -16,7 +16,7 @@ struct NodeForecast {
   struct Move {
     RunningNode source;
     std::set<std::string> ports;     // The port numbers that the source has now.
-    std::set<std::string> given_up;  // The ports that it gives up; never empty.
+    std::set<std::string> given_up;  // The ports that the source releases; never empty.
   };
   std::vector<Move> moves;    // These sources give up ports.
   bool may_redirect = false;  // The data that the node takes may reach another destination.
@@ -34,7 +34,7 @@ class PortForecast {
   // Tells what happens if the node, which may be a module, gets this block.
   // Nodes that are added later see its new value.
   Task<NodeForecast> add(RunningNode node, BlockContext context);
-  // Tells whether a source among the added nodes will listen there.
+  // Tells whether a source among the added nodes will listen on this port.
   bool is_wanted(const std::string& port) const { return wanted_.contains(port); }
   // Tells whether all blocks could be evaluated. The others may want any port.
   bool is_complete() const { return is_complete_; }

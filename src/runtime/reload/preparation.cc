@@ -21,7 +21,7 @@ using Action = ReloadEffect::Action;
 void add_differing(std::span<const Field> fields, const void* before, const void* after,
                    const std::string& prefix, std::vector<std::string>& paths);
 
-// A block that only one side has, or that has a label, is named as a whole.
+// A block that was added or removed, or that has a label, is reported as a whole.
 void add_differing_blocks(const MemberType& type, void* before, void* after, std::string path,
                           std::vector<std::string>& paths) {
   const bool are_both_there = before != nullptr && after != nullptr;
@@ -112,7 +112,7 @@ bool is_only_used_for_sending(const RunningNode& authenticator) {
   });
 }
 
-// Tells whether a component with a guard refers to the node, directly or through local values.
+// Tells whether a component with access control uses the node, directly or through local values.
 bool is_used_by_server(const RunningNode& used) {
   const StructurePointer structure = used.module->structure();
   std::vector<uint32_t> open = {*structure->find(*used.member.node)};
@@ -265,7 +265,8 @@ std::set<std::string> Preparation::with_used_values(std::set<std::string> ids,
     const StructurePointer structure = user.module->structure();
     for (const NodePointer& used : user.member.binding->references) {
       const std::string id = join_path(user.module->id(), used->id());
-      // A receiver stays the same when its component changes, unless that is switched off.
+      // An exported receiver stays the same when its component changes, unless that is switched
+      // off.
       const bool is_lost = used->is_switched_off() && !switched_off.contains(id);
       if (may_take_telemetry(*used) && used->modules().empty() && !is_lost) continue;
       const uint32_t* const index = structure->find(*used);
@@ -319,7 +320,7 @@ std::set<std::string> Preparation::certain_failures(std::set<std::string> failin
     if (find_running<ImportNode>(id) != nullptr) imports.insert(id);
   const auto is_new = [&](const std::string& id) { return !texts.at(id).is_refused; };
   std::set<std::string> unknown = with_their_modules(changed_readers);
-  // Any custom component may come from such an import, or contain one that does.
+  // Any custom component may come from an import with new content, or contain one that does.
   if (std::ranges::any_of(texts_used_by(imports, copies), is_new)) {
     unknown.merge(imports);
     for (const auto& [id, copy] : copies)
@@ -329,7 +330,8 @@ std::set<std::string> Preparation::certain_failures(std::set<std::string> failin
   if (unknown.empty()) return failing;
   std::erase_if(failing, [&](const std::string& id) {
     const auto copy = copies.find(id);
-    // A trial copy without an error only lacks a port, which another node may be about to release.
+    // A dry-run copy without an error only lacks a port, which another node may be about to
+    // release.
     return copy == copies.end() || copy->second.member.node->failure.get() == nullptr ||
            waits_for_another(copy->second) ||
            std::ranges::any_of(with_used_values(with_their_modules({id}), copies),

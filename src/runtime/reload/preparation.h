@@ -36,11 +36,11 @@ RunningNodes nodes_of(const std::shared_ptr<Module>& root);
 // Returns the nodes that are switched off, also in modules.
 RunningNodes switched_off_nodes_of(const std::shared_ptr<Module>& root);
 
-// Adds the ids of the enclosing modules, because a module only notices the failure of one of its
-// nodes when it is loaded.
+// Adds the ids of the enclosing modules, since a module only notices a node's failure when it
+// loads.
 std::set<std::string> with_their_modules(std::set<std::string> ids);
 
-// Returns the options of a graph that is only tried, and logs nothing.
+// Returns the options for a silent trial copy of the component graph.
 ControllerOptions options_for_copies(const ControllerOptions& running, Executor& executor,
                                      const Services& services);
 
@@ -48,7 +48,8 @@ ControllerOptions options_for_copies(const ControllerOptions& running, Executor&
 std::vector<std::string> differing_arguments(const ComponentType& type, const void* before,
                                              const void* after);
 
-// Returns the result of a copy's reading with these arguments while its load is committed, or null.
+// While a load is committed, returns the content that the component's trial copy read with these
+// arguments. Otherwise returns null.
 std::shared_ptr<const void> prepared_reading(const Environment& environment,
                                              const std::string& global_id, const Schema& schema,
                                              const void* arguments);
@@ -59,7 +60,7 @@ struct PreparationFolder {
   ~PreparationFolder();
 };
 
-// Says which of the new contents of imports are tried. With `none`, only new texts are.
+// Selects which changed imports a trial load tries. With `none`, it only tries other new texts.
 enum class OfferedModules : unsigned char { all, not_refused, none };
 
 // A Preparation is only used on the one thread that runs the trial load.
@@ -83,10 +84,11 @@ struct Preparation {
 
   std::unique_ptr<net::KeptPorts> kept_ports = std::make_unique<net::KeptPorts>();
   Readings readings = {};
-  InheritedExports inherited = {};  // See ComponentNode::inherit_exports().
-  bool lacks_exports = false;  // A new component only exports once it runs, as a discovery does.
+  InheritedExports inherited = {};  // Exports inherited from running components.
+  bool lacks_exports = false;  // A new component, such as a discovery, only exports once it runs.
   bool has_changed_guard = false;
-  // The readers that the new texts reconfigure. The trial doesn't know their next content.
+  // Text sources whose arguments the new texts change. A trial load doesn't know their next
+  // content.
   std::set<std::string> changed_readers = {};
   ReloadEffects effects = {};
   std::set<std::string> excused = {};
@@ -105,28 +107,29 @@ struct Preparation {
   // Returns true if the running node has already failed with the same text and values, so the load
   // isn't to blame. The ports that the node asks for are then ignored too.
   bool excuse(const std::string& global_id, const Member& copy);
-  // Tells whether the running graph has the node switched off, with the same text and values. If
-  // these are wrong, the load isn't to blame.
+  // Tells whether the node is switched off in the running graph and its text and values are
+  // unchanged. Errors in them then aren't blamed on this load.
   bool stands_by_unchanged(const std::string& global_id, const Member& copy) const;
   // Notes how the arguments of a running component would change. Returns whether they do.
   bool compare(const std::string& global_id, const ComponentType& type, const void* before,
                const void* after);
   // Completes the effects, once all copies are evaluated.
   void note_added_and_removed(const RunningNodes& copies);
-  // Adds the ids of the nodes whose values reach these copies, directly or through other values.
+  // Adds the ids of the nodes whose values the nodes in `ids` use, directly or indirectly.
   std::set<std::string> with_used_values(std::set<std::string> ids,
                                          const RunningNodes& copies) const;
   // Like with_used_values(), but returns only the ids that are in `texts`.
   std::set<std::string> texts_used_by(std::set<std::string> ids, const RunningNodes& copies) const;
   bool tries_only_texts() const { return offered_modules == OfferedModules::none; }
-  // Notes a changed guard, as refusing it would keep the old password valid. `before` may be null.
+  // Records a changed authentication setting, since refusing the change would keep the old password
+  // valid. `before` may be null.
   void note_changed_guard(const Schema& schema, const void* before, const void* after);
-  // Tells whether the texts that haven't been refused yet must pass, even if a copy has failed.
+  // Tells whether new file contents apply despite a failed trial, as they may revoke a password.
   bool may_revoke_password(const RunningNodes& copies) const;
-  // Returns the authenticators that a server uses and that would newly refuse all clients. There
-  // are none if only a text changes, since that may be meant to revoke a password.
+  // Returns the servers' authenticators that would start to refuse all clients. It returns none if
+  // only a watched text such as a file changes, since that may be meant to revoke a password.
   std::set<std::string> new_lockouts(const RunningNodes& copies) const;
-  // Leaves out the failures that the unknown next content of a reader or an import might mend.
+  // Leaves out the failures that the yet unknown next content of a file or an import might fix.
   std::set<std::string> certain_failures(std::set<std::string> failing,
                                          const RunningNodes& copies) const;
   bool keeps(const std::string& global_id) const;

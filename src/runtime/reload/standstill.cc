@@ -19,7 +19,7 @@ namespace {
 constexpr int standstill_attempts_max = 50;
 // The number of strands is limited, because entering each one takes room on the stack.
 constexpr size_t standstill_strands_max = 500;
-// Threads blocked by a standstill read no sockets, so a longer one would lose datagrams.
+// Threads paused for a joint update read no sockets, so a longer pause would lose datagrams.
 constexpr Duration standstill_time_max = 200ms;
 
 using DoorPointer = std::shared_ptr<ReceiverDoor>;
@@ -81,7 +81,7 @@ void enter_strands(const StandstillPlanPointer& plan, size_t entered) {
     for (const DoorPointer& door : plan->doors) is_whole &= door->hold(plan->deadline);
     plan->has_begun = true;
     standing_plan = plan.get();
-    std::exchange(plan->resume_load, nullptr)();  // This returns when the load suspends.
+    std::exchange(plan->resume_load, nullptr)();  // Returns when the load's coroutine suspends.
     standing_plan = nullptr;
     for (const DoorPointer& door : plan->doors) is_whole &= door->release();
     if (!is_whole || !plan->has_ended) warn_of_mix(*plan);

@@ -31,7 +31,7 @@ Task<> end_standstill();
 
 // Tells whether this thread is in a standstill.
 bool is_in_standstill();
-// Tells whether this thread's standstill has used up its time, so that the load has to suspend.
+// Tells whether this thread has paused the components for too long, so the load must yield.
 bool is_standstill_overdue();
 // Tells whether this thread is in a standstill that includes the strand.
 bool is_in_standstill(const AnyExecutor& strand);

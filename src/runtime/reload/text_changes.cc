@@ -15,13 +15,13 @@ namespace {
 constexpr int settle_rounds_limit = 10;
 constexpr Duration reading_time_max = 2s;
 
-// The nodes that get the value of a text, and those that send data to them.
+// The nodes that use a watched text's value, and those that send data to them.
 struct Reach {
-  std::set<const Node*> nodes;  // Null stands for all ports, which sources may swap.
+  std::set<const Node*> nodes;  // A null node stands for the ports, which sources may swap.
   std::shared_ptr<Module> outermost;
-  // Concurrent evaluations could give a node the new text along only one of two paths.
+  // True if concurrent evaluations could give a node the new text by only one of two paths.
   bool needs_order = false;
-  bool has_guard = false;  // Only set for Inside::by_arguments.
+  bool has_guard = false;  // Reaches a server with authentication; only for Inside::by_arguments.
 
   void note_module(const std::shared_ptr<Module>& module) {
     if (outermost == nullptr || module->id().size() < outermost->id().size()) outermost = module;
@@ -65,7 +65,7 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all,
   Reach reach;
   std::map<const Node*, int> ways;
   std::set<const Node*> with_value;
-  // The bool is true if the text's value gets there.
+  // The nodes left to visit, each with whether the file's content reaches it as a value.
   std::vector<std::pair<RunningNode, bool>> open;
   for (const std::string& id : with_their_modules({text_id})) {
     const auto found = all.find(id);
@@ -74,7 +74,7 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all,
       open.emplace_back(found->second, true);
     } else if (found->second.member.node->failure.get() != nullptr) {
       reach.note_module(found->second.module);
-      reach.needs_order = true;  // A failed module only notices the text when it is loaded.
+      reach.needs_order = true;  // A failed module only sees the new text on a load.
     }
   }
   const auto add = [&](const Node& each, bool gets_value) {
@@ -99,7 +99,7 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all,
     if (const auto around = all.find(at.module->id());
         around != all.end() && kind_of(node.name()) == BlockKind::export_)
       open.emplace_back(around->second, gets_value);
-    // A receiver stays the same when its component changes.
+    // An exported receiver keeps its value when its component's arguments change.
     const bool passes_value = gets_value && (!may_take_telemetry(node) || !node.modules().empty());
     const StructurePointer structure = at.module->structure();
     const uint32_t* const index = structure->find(node);
@@ -116,7 +116,7 @@ Reach reach_of(const std::string& text_id, const RunningNodes& all,
   return reach;
 }
 
-// Returns those of the texts that have companions, and these companions.
+// Returns the texts among `ids` that affect the same nodes as other texts, and those other texts.
 std::set<std::string> with_companions(const std::set<std::string>& ids, const RunningNodes& all) {
   std::multimap<const Node*, std::string> reached_by;
   for (const std::string& id : ids)
@@ -180,8 +180,8 @@ bool may_change_guard(const std::set<std::string>& texts, const RunningNodes& al
   });
 }
 
-// If no reader finds anything new, all files have had these contents at the same time. Files in
-// mounts are read from one snapshot in each round, so they agree however often links are swapped.
+// If a round of reading finds no change, all files had these contents at the same time. Mounted
+// files are read from one snapshot per round, so they agree however often links are swapped.
 Task<TextOffers> settled_offers_of(std::shared_ptr<Module> root, FileSnapshotPointer files,
                                    std::function<Task<>()> catch_up, std::set<std::string> readers,
                                    StopToken stop) {
@@ -241,7 +241,7 @@ OrderedTexts find_ordered_texts(const std::shared_ptr<Module>& root, const TextC
 Task<> export_texts(std::shared_ptr<Module> root, TextChange change) {
   if (OrderedTexts ordered = find_ordered_texts(root, change); !ordered.texts.empty())
     co_await Module::evaluate_all_again(ordered.module, std::move(ordered.texts), change.modules);
-  // This also reaches the texts in a module whose own block has failed. Its former blocks go on.
+  // This also updates contents in a module whose block has failed, as its old blocks still run.
   for (const auto& [id, offer] : change.texts)
     if (offer.ties.empty() || offer.is_urgent) offer.node->accept(offer);
 }

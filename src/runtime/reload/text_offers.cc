@@ -8,7 +8,7 @@
 
 namespace alloy::runtime {
 
-// Targets and the state of a lease are facts, which no refusal could hold back.
+// Only exports of texts can be refused. Targets and lease states are facts that must take effect.
 bool exports_only_texts(const ComponentType& type) {
   return type.exports != nullptr &&
          std::ranges::all_of(type.exports->fields, [](const Field& field) {
@@ -45,7 +45,7 @@ TextOffers take_suspects(TextOffers& texts, std::set<std::string> suspects) {
   return take_changes_of(texts, suspects);
 }
 
-// A text that new arguments bring isn't offered, because it belongs to the change under way.
+// A text caused by new arguments isn't held for a reload, as it belongs to the change under way.
 bool ComponentNode::try_to_offer(const std::shared_ptr<const void>& exports) {
   if (!exports_only_texts(type_)) return false;
   if (refused_change_ != nullptr && equal(*type_.exports, offered_.get(), exports.get()))
@@ -99,7 +99,7 @@ void ComponentNode::accept(const TextOffer& offer) {
   {
     const MutexLock lock(mutex_);
     if (exports_ != offer.replaced) return;
-    // The former text may have returned meanwhile, and is then the next offer.
+    // The source may have changed back meanwhile; its former content is then the next to apply.
     if (offered_ == nullptr) offered_ = exports_;
     if (offered_ == offer.exports)
       withdraw_offer();

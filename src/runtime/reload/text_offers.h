@@ -20,20 +20,20 @@ class Module;
 struct TextOffer {
   std::shared_ptr<ComponentNode> node;
   std::shared_ptr<const void> exports;
-  std::shared_ptr<const void> replaced;  // The offer is void once the node has other exports.
+  std::shared_ptr<const void> replaced;  // Void once the node's exports aren't these.
   bool is_refused = false;
-  // The texts with these ids, its own among them, have changed together, like the keys of a
-  // ConfigMap.
+  // The ids of all sources whose contents have changed together with this one (included), like the
+  // keys of a ConfigMap.
   std::shared_ptr<const std::set<std::string>> change = nullptr;
   // The text belongs to new blocks of these imports; "" stands for the configuration. See
   // outdated_blocks.h.
   std::set<std::string> ties = {};
-  bool is_urgent = false;  // Applied despite `ties`, as when it may revoke a password.
+  bool is_urgent = false;  // Apply despite `ties`, e.g. to revoke a password.
 };
-using TextOffers = std::map<std::string, TextOffer>;  // The key is the global id.
+using TextOffers = std::map<std::string, TextOffer>;  // Keyed by the component's global id.
 
 bool exports_only_texts(const ComponentType& type);
-// Returns the open offers of a module and of all modules in it.
+// Returns the changed texts that wait to be applied in a module and all its nested modules.
 TextOffers text_offers_of(const std::shared_ptr<Module>& root);
 // Removes and returns the texts with these ids, and those that have changed together with them.
 TextOffers take_changes_of(TextOffers& texts, const std::set<std::string>& ids);

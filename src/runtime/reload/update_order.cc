@@ -93,7 +93,7 @@ bool Comparison::is_other_argument(const Node& node) const {
   return before != nullptr && after != nullptr ? !is_same(*before, *after) : before != after;
 }
 
-// Tells whether an output that an edited node keeps may now get other data.
+// Tells whether an output that an edited node still has may now get different data.
 bool Comparison::moves_outputs(const Member& before, const Member& after) const {
   const auto is_output = [&](const Node& node) {
     return turns_[*next_.find(node)] != Turn::values;
@@ -102,7 +102,7 @@ bool Comparison::moves_outputs(const Member& before, const Member& after) const 
   std::set<Binding::Use> outputs;
   for (const Binding::Use& use : uses)
     if (is_output(*use.node)) outputs.insert(use);
-  // The recorded uses don't tell which of the outputs in a local value is selected.
+  // The recorded references don't tell which of the outputs in a local value is selected.
   const bool is_behind_local =
       after.node->kind() == Node::Kind::local ||
       std::ranges::any_of(after.binding->references, [&](const NodePointer& node) {
@@ -319,7 +319,7 @@ std::set<uint32_t> find_postponed(const Structure& structure, const std::vector<
     return changes[index] && (!may_take_telemetry(node) || !node.modules().empty());
   };
   const std::set<uint32_t> with_new_value(outdated.begin(), outdated.end());
-  std::set<uint32_t> late;  // These nodes ask a server or use an answer.
+  std::set<uint32_t> late;  // Nodes that wait for a server, or depend on one that does.
   std::set<uint32_t> postponed;
   for (const uint32_t index : changing) {
     if (holders.contains(index)) continue;
@@ -370,7 +370,7 @@ Senders find_senders(const Structure& previous, const Structure& next, const Nod
   for (const uint32_t index : users_of(previous, {*previous.find(module)})) {
     const Node& node = *previous.members[index].node;
     const uint32_t* const after = next.find(node);
-    // A node that leaves the module may have been evaluated already, and wouldn't be built again.
+    // A node that stops using the module may be evaluated already, and wouldn't be rebuilt.
     if (after != nullptr && !senders.users.contains(*after)) continue;
     if (has_source(node)) senders.sources.push_back(index);
     senders.has_export |= is_export(node);
@@ -394,7 +394,7 @@ void note_evaluation(const Structure& structure, const Member& member, const Out
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes) {
   std::set<uint32_t> reached(nodes.begin(), nodes.end());
   size_t servers = 0;
-  size_t to_order = 0;  // An exporter that listens is both a server and a taker, but counts once.
+  size_t to_order = 0;  // A listening exporter is both server and receiver, but counts once.
   std::vector<uint32_t> takers;
   while (!nodes.empty()) {
     const uint32_t at = nodes.back();

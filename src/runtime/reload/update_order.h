@@ -18,26 +18,26 @@ namespace alloy::runtime {
 // contains a source counts as one here. Changing components that send data to one another are
 // updated consecutively, during a standstill.
 struct UpdateOrder {
-  std::vector<uint32_t> places;  // These are places in the next structure's `order`.
-  size_t pipelines_at = 0;       // The nodes that provide values come before this element.
-  size_t stop_at = 0;            // The sources stop before this element of `places`.
+  std::vector<uint32_t> places;  // Indexes into the next graph's `order`.
+  size_t pipelines_at = 0;       // Nodes that provide values come before this index.
+  size_t stop_at = 0;            // The index in `places` before which the sources are stopped.
   std::vector<bool> changes;     // Tells for each node of the next structure whether it may change.
-  // These nodes of the next structure may change, and are listeners, contain some, or give
-  // them values after `pipelines_at`. A source that gives up a port must stop first if another
-  // needs that port, or if it sends to a changing component: what still came to the port would take
-  // neither route.
+  // These nodes of the next graph may change, and are listeners, contain some, or give them values
+  // after `pipelines_at`. A source that gives up a port must stop first if another needs the port,
+  // or if it sends to a changing component. Otherwise, late data on that port would follow neither
+  // the old nor the new route.
   std::vector<uint32_t> changing_servers;
   std::set<uint32_t> users_of_changes;
   // The next two lists hold node indices in the previous structure.
   std::vector<uint32_t> removed_sources;
   std::vector<uint32_t> rebuilt_sources;
-  // Data from outside of the module would meet a changed component that it is meant to leave.
+  // Set if data from outside the module would pass a changed component that it is meant to bypass.
   bool reroutes_exports = false;
   // Both containers are keyed by indices into `places`. A standstill begins before the element at
   // its key, and ends after the element at the next index in `standstill_ends`.
   std::map<size_t, Standstill> standstills;
   std::set<size_t> standstill_ends;
-  std::set<uint32_t> left_out;   // These nodes of the next structure aren't evaluated.
+  std::set<uint32_t> left_out;   // These nodes of the new graph aren't evaluated.
   std::set<uint32_t> postponed;  // Nodes evaluated afterwards; see find_postponed().
 };
 // `previous` is null at the first load. The nodes in `outdated` use a value that has changed.
@@ -50,11 +50,11 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open);
 // Returns the nodes that neither change nor depend on one that does.
 std::set<uint32_t> find_unreached(const Structure& structure, const std::vector<bool>& changes);
-// An evaluation in order holds up its whole module, so new texts must not make it wait for a
-// server. This returns the changing nodes that may ask one, and those that need an answer together
-// with another changing value. They are evaluated afterwards, each after those that it uses. The
-// `holders` have new texts inside, and decide that for their own nodes. If a port has to change in
-// step with a pipeline, no node is postponed.
+// Returns the nodes to evaluate after an ordered evaluation, which blocks its whole module and so
+// must not wait for a server. These are the changing nodes that may ask a server, and those that
+// need its answer together with another changing value. Each follows the nodes it uses. `holders`
+// contain new file contents, and decide this for their own nodes. If a port has to change in step
+// with a pipeline, no node is postponed.
 std::set<uint32_t> find_postponed(const Structure& structure, const std::vector<bool>& changes,
                                   const std::vector<uint32_t>& outdated,
                                   const std::set<uint32_t>& holders);
@@ -63,8 +63,8 @@ bool may_wait_for_server(const Node& node);
 
 // The nodes that send data to a module.
 struct Senders {
-  std::vector<uint32_t> sources;  // These are node indices in the previous structure.
-  std::set<uint32_t> users;       // Indices in the next structure; evaluated later.
+  std::vector<uint32_t> sources;  // Node indices in the previous graph.
+  std::set<uint32_t> users;       // Node indices in the new graph; evaluated later.
   bool has_export = false;        // Further senders may be outside of the module.
 };
 Senders find_senders(const Structure& previous, const Structure& next, const Node& module);

@@ -66,7 +66,7 @@ Result<> Sketch::load(const ControllerOptions& running,
   return loaded ? result_ : fail(loaded.error().diagnostics.summary());
 }
 
-// This never fails, because a failure would make the module evaluate the block for its guards.
+// This never fails, or the module would evaluate the block for its authentication settings.
 Task<Outcome> Sketch::evaluate(std::string global_id, NodePointer node, BlockContext context) {
   context.budget = budget_;
   context.is_sketch = true;
@@ -96,7 +96,7 @@ Task<Outcome> Sketch::evaluate(std::string global_id, NodePointer node, BlockCon
   co_return Outcome();
 }
 
-// The module is dropped at once, so only those around the present node take memory.
+// The module is freed right after its evaluation, so only the enclosing modules take memory.
 Task<> Sketch::evaluate_module(NodePointer node, BlockContext context,
                                const syntax::BlockStatement* text) {
   const uint64_t text_bytes = text->end.offset - text->start.offset;

@@ -13,7 +13,7 @@ namespace alloy::runtime {
 
 struct SketchedBlock {
   std::string global_id;
-  const BlockContext& context;  // The block comes without its lifecycle and template.
+  const BlockContext& context;  // Excludes the `lifecycle` and `template` blocks.
   Value enabled;
   // True for a foreach or an imported component, whose components are only known when it runs.
   bool has_hidden_components = false;
@@ -38,7 +38,7 @@ class Sketch {
   Task<> evaluate_module(NodePointer node, BlockContext context,
                          const syntax::BlockStatement* text);
 
-  const std::shared_ptr<EvaluationBudget> budget_;  // A non-owning pointer.
+  const std::shared_ptr<EvaluationBudget> budget_;  // The pointer doesn't own the budget.
   const Visit visit_;
   Result<> result_;
   uint64_t open_text_bytes_ = 0;  // The size of the modules that are being loaded.

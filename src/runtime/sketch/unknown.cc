@@ -55,7 +55,7 @@ Value value_or_unknown(const syntax::Expression& expression, const BlockContext&
   if (value && !scope.has_met_unknown && !value->is_function() &&
       budget.take_bytes(unshared_size(*value).bytes))
     return *value;
-  // Each use of a block's text costs its length, however often a module repeats it.
+  // Each use of an expression is charged by its length, also when a module repeats it.
   if (!budget.take_steps(expression.end.offset - expression.start.offset + 1))
     return unknown_value();
   auto unknown = std::make_shared<Unknown>();

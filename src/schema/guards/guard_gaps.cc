@@ -55,7 +55,8 @@ std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& 
   if (const auto* pair = syntax::as<syntax::BinaryExpression>(whole)) {
     if (pair->operation == syntax::TokenKind::equal ||
         pair->operation == syntax::TokenKind::not_equal) {
-      // A comparison of texts may ask on purpose whether a variable is set.
+      // Only booleans are split, since comparing strings may be a deliberate test for an unset
+      // variable.
       const auto left = evaluate(*pair->left, evaluation);
       if (left && left->type() == ValueType::boolean) return {pair->left, pair->right};
     }
@@ -72,11 +73,11 @@ std::vector<const syntax::Expression*> deciding_parts(const syntax::Expression& 
 
 using Paths = std::set<std::string, std::less<>>;
 
-// Collects the paths that a list has only because some of their parts have turned out empty.
+// Collects the paths that are only in a list because parts of their text evaluated to "".
 struct LeftOver {
-  Paths folders;  // The paths were meant to name something in these folders.
+  Paths folders;  // Folders that remain because a path's file part is empty.
   Paths others;
-  bool is_complete = false;  // Every empty part has been tried.
+  bool is_complete = false;  // Each empty part of the expression has been tried filled in.
 
   void add(std::string filled) {
     size_t begin = filled.find(gap_filler);
@@ -97,7 +98,7 @@ struct LeftOver {
   void add_folder(const std::string& folder) {
     folders.insert({folder + '/', folder});  // file.path_join leaves no slash at the end.
   }
-  // Functions differ in which slashes they leave around an empty part.
+  // Paths are compared without slashes, as functions leave different ones around an empty part.
   static std::string without_slashes(std::string path) {
     std::erase(path, '/');
     return path;
@@ -116,7 +117,7 @@ LeftOver find_left_over(const syntax::Expression& expression, const Evaluation& 
 size_t count_empty_quotations(std::string_view text) {
   size_t count = 0;
   for (size_t at = 0; (at = text.find_first_of("\"`", at)) != text.npos; ++at) {
-    // In the text of an import within this one, quotation marks are escaped.
+    // Inside a nested import's text, quotation marks are escaped with backslashes.
     const size_t next = text.find_first_not_of('\\', at + 1);
     if (next == text.npos || text[next] != text[at]) continue;
     ++count;
@@ -135,7 +136,8 @@ bool is_read_as_it_is(const syntax::Expression& whole, const Scope& scope) {
     return false;
   std::vector<std::string_view> path = {first->identifier.name};
   for (size_t i = 1; i < chain.size(); ++i) path.push_back(chain.name(i).name);
-  // A variable or custom component may be named "local" or "remote" too, but has fewer names.
+  // A variable or custom component may be called "local" or "remote" too, but its id has fewer
+  // parts.
   constexpr size_t names_of_component = 3;
   return scope.resolve(path).names >= names_of_component;
 }
@@ -157,9 +159,9 @@ bool only_joins_texts(const syntax::Expression& whole) {
          (function->name.name == "replace" || function->name.name == "format");
 }
 
-// Tells whether the expression uses a value that another expression may have made, which can hide a
-// gap. `literals` are the variables of loops over literals. They hide none unless something is
-// looked up with them, as in sys.env(name): no part can be evaluated apart from its loop.
+// Tells whether the expression uses a value computed elsewhere, which can hide an empty part.
+// `literals` are the variables of loops over literals. They only hide one when used for a lookup,
+// as in sys.env(name), since no part can be evaluated apart from its loop.
 bool has_hidden_part(const syntax::Expression& whole, const Scope& scope,
                      std::vector<std::string_view> literals = {}) {
   if (is_read_as_it_is(whole, scope)) return false;
@@ -226,7 +228,7 @@ bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evalu
   return count > 0 && count > count_chosen_quotations(text, evaluation);
 }
 
-// If the search can't be finished, the answer is true.
+// Tells whether a call's last argument is empty. Returns true if the search can't finish.
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation) {
   if (const auto definition = definition_of(whole, evaluation.scope)) {
     return is_stack_nearly_full() ||
@@ -241,7 +243,7 @@ bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& eval
   });
 }
 
-// A search that can't be finished makes each of the paths suspect.
+// If the search for empty values can't be finished, each path counts as possibly incomplete.
 void settle_paths(std::vector<GuardPath>& paths, const syntax::Expression& expression,
                   const Evaluation& evaluation) {
   LeftOver left = find_left_over(expression, evaluation);

@@ -15,10 +15,11 @@ bool turns_out_empty(const syntax::Expression& part, const Evaluation& evaluatio
 
 // Tells whether a computed text has a "" that may come from a part which has turned out empty.
 bool has_empty_quotation(const syntax::Expression& text, const Evaluation& evaluation);
-// The scope of a module whose text has an empty part has this variable: a "" may be that part.
+// This variable is set in a module whose text was built with an empty part, so a "" may be
+// unintended.
 inline constexpr std::string_view text_has_gap_name = "text has gap";
 
-// Tells whether a truth value depends on a call such as to_bool() that has got an empty text.
+// Tells whether a boolean depends on a call such as to_bool() whose argument is an empty text.
 bool lacks_last_argument(const syntax::Expression& whole, const Evaluation& evaluation);
 
 // An element of the list of paths that need credentials, or need none.
@@ -35,8 +36,8 @@ struct MemberTraits<GuardPath> {
   static std::string format(const GuardPath& path) { return path.text; }
 };
 
-// Makes each path empty that is only a folder because its last part has turned out empty, and marks
-// the others that lack a part.
+// Clears each path that is only a folder because its last part evaluated to "", and flags other
+// paths that lack a part.
 void settle_paths(std::vector<GuardPath>& paths, const syntax::Expression& expression,
                   const Evaluation& evaluation);
 

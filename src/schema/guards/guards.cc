@@ -22,7 +22,7 @@ struct WrittenGuard {
   const void* value = nullptr;
 };
 
-// Gets the enclosing blocks ("http.tls."), the field, and its value or null if not written.
+// A callback for the enclosing blocks ("http.tls."), a field, and its value (null if not set).
 using AttributeVisit =
     std::function<void(const std::string& blocks, const Field& field, const void* value)>;
 
@@ -117,7 +117,7 @@ bool is_required(const syntax::BlockStatement& argument) {
   return literal != nullptr && literal->text == "false";
 }
 
-// A server with a `listen_port` runs without its block too. All others are gone with theirs.
+// Tells whether the block enables a server. A server with a `listen_port` runs without it too.
 bool switches_server_on(const Schema& schema) {
   if (find_field(schema, nullptr, "listen_port")) return false;
   return std::ranges::any_of(schema.fields, [](const Field& field) {
@@ -224,16 +224,16 @@ Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Bod
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
                   const Evaluation& evaluation) {
   const MemberType& type = *guard.field->type;
-  // The only boolean guard says how to read the list of paths. to_bool("") is false, but nobody has
-  // chosen that, so it counts as null.
+  // The only boolean access setting says how to read the list of paths. to_bool("") gives false,
+  // but nobody has chosen that, so it counts as null.
   if (type.element->kind == MemberKind::boolean) {
     if (lacks_last_argument(expression, evaluation)) set_zero(type, guard.member());
     return;
   }
   void* content = type.optional->get(guard.member());
   if (content == nullptr) content = type.optional->emplace(guard.member());
-  // The only guard that is a list is that of the paths which need credentials, or need none. A path
-  // of which only a folder is left would cover all others in it, so it counts as empty.
+  // The only access setting that is a list names the paths that need credentials, or need none. A
+  // path reduced to its folder would cover all paths in that folder, so it counts as empty.
   if (type.element->kind == MemberKind::list)
     settle_paths(*static_cast<std::vector<GuardPath>*>(content), expression, evaluation);
   if (is_zero(*type.element, content) &&
@@ -267,7 +267,7 @@ GuardsByPort guards_by_port(const Schema& schema, const void* object) {
                      } else if (value != nullptr && blocks.empty()) {
                        of_all.emplace(field.name);
                      } else if (value != nullptr && of_server != nullptr) {
-                       // In a server's block, the address stands before the guards.
+                       // In a server's block, the address comes before the authentication settings.
                        of_server->insert(blocks + std::string(field.name));
                      }
                    });

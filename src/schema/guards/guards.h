@@ -19,30 +19,30 @@
 namespace alloy {
 
 enum class EmptyChoice : unsigned char {
-  none,      // The value may be anything.
-  literal,   // The text says "" or null, here or where the module is used.
+  none,      // The value isn't known to be empty.
+  literal,   // The configuration says "" or null, here or where the module is used.
   left_out,  // The value is [], {}, or an optional argument that the module's user left out.
 };
 
-// `scope` is null where the module's user isn't known.
+// `scope` is null if the block that instantiates the module isn't known.
 EmptyChoice empty_choice_of(const syntax::Expression& expression, const Scope* scope);
 
 // Tells whether the text shows that the collection is empty, also in the branch of an `if`.
 Evaluated<bool> is_empty_by_choice(const syntax::Expression& collection,
                                    const Evaluation& evaluation);
 
-// A module's scope has a variable of this name, which no expression can spell.
+// The name of an internal variable in each module's scope, which expressions can't refer to.
 inline constexpr std::string_view empty_choices_name = "empty choices";
-// Returns the value of "empty choices", from the bodies of a `declare` and of its user's block.
+// Returns the value for `empty_choices_name`, from a `declare` and the block that instantiates it.
 Value empty_choices_of(syntax::Body declared, const Scope& declarer, syntax::Body given,
                        const Scope& user);
 
-// Gives a guard that has just been decoded from the expression its meaning, if it is empty.
+// Decides what a just decoded authentication setting means if it is empty, by its expression.
 void settle_guard(const FoundField& guard, const syntax::Expression& expression,
                   const Evaluation& evaluation);
 
-// Is called for the content of a dynamic block that has generated nothing by accident. If it has a
-// guard, the struct gets the block all the same, with its defaults and with empty guards.
+// Handles a dynamic block that generated nothing by accident. If its content has authentication
+// settings, the block is added anyway, with defaults and with those settings empty.
 void shut_lost_block(const Schema& schema, void* object, const syntax::BlockStatement& content,
                      const Scope& scope);
 
@@ -53,14 +53,14 @@ Result<> check_guards(const Schema& schema, const void* object);
 using GuardsByPort = std::map<std::string, std::set<std::string>>;
 GuardsByPort guards_by_port(const Schema& schema, const void* object);
 
-// Tells whether a server of the second struct needs the port of another server of the first one.
+// Tells whether a server in `after` needs a port that a different server had in `before`.
 bool reuses_own_port(const Schema& schema, const void* before, const void* after);
 
-// Tells whether the second struct has a guard that the first one lacks, or has with another value.
+// Tells whether `after` has a security setting that `before` lacks, or has with another value.
 bool has_new_guard(const Schema& schema, const void* before, const void* after);
 
 std::string removed_guard_warning(std::string_view guard);
-// Returns a warning for each guard that the first struct has and the second one lacks.
+// Returns a warning for each access control setting that `before` has and `after` lacks.
 std::vector<std::string> find_removed_guards(const Schema& schema, const void* before,
                                              const void* after);
 

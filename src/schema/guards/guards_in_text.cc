@@ -35,7 +35,7 @@ const Field* find_guard(const Schema& schema, std::string_view name,
   return nullptr;
 }
 
-// A guard also counts if it is misplaced: too far out, or in a block that doesn't exist there.
+// An authentication setting also counts if it is misplaced: in an outer or an unknown block.
 std::vector<Guard> guards_in(const Schema& schema, syntax::Body body, const Evaluation& evaluation,
                              GuardsInText::Fields fields) {
   std::vector<Guard> guards;
@@ -65,7 +65,7 @@ std::vector<Guard> guards_in(const Schema& schema, syntax::Body body, const Eval
       return;
     Guard& guard = guards.emplace_back(std::string(attribute.name.name));
     if (auto value = evaluate(*attribute.value, evaluation)) guard.value = *std::move(value);
-    // The only guard that is a list is that of the paths which need credentials, or need none.
+    // The only access setting that is a list names the paths that need credentials, or need none.
     guard.lets_in = takes_all || field->type->element->kind == MemberKind::list;
   };
   for (const syntax::Statement* statement : body) {
@@ -86,7 +86,7 @@ std::ptrdiff_t count_named(const std::vector<Guard>& guards, std::string_view na
       guards, [&](const Guard& each) { return each.name == name && each.state >= least; });
 }
 
-// While a new value can't be had, the former one goes on guarding.
+// While an authentication setting's new value is unavailable, its former value still applies.
 bool may_be_among(const Guard& guard, const std::vector<Guard>& others) {
   return std::ranges::any_of(others, [&](const Guard& other) {
     return other.name == guard.name && other.state != Switch::off &&

@@ -51,7 +51,7 @@ struct ClusterView {
   // Set while the work is placed by load. It then decides about owners instead of the ring.
   std::shared_ptr<const cluster::Placement> placement = nullptr;
   std::string zone_label = {};  // The label that names the zone of a target; empty: none.
-  bool has_had_peers = false;   // This process has seen another node take part.
+  bool has_had_peers = false;   // This process has seen another participating node.
   bool is_cut_off = false;      // The cluster may be split (cluster/losses.h).
   std::shared_ptr<const cluster::Offers> offers = nullptr;
   // Only set in a view for one component (shared_work.h). The work of nodes that lack the component
@@ -128,7 +128,7 @@ class Cluster {
                                                      std::string_view /*description*/) {
     return {};
   }
-  // Null unless this node was started to share the work by load.
+  // Returns the service for sharing work by load, or null if this node was started without it.
   virtual ClusterLoad* load() const { return nullptr; }
 };
 

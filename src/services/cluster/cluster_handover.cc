@@ -28,7 +28,7 @@ constexpr size_t announced_to_max = 250;
 // This is longer than it takes a newcomer to begin, and a crashed node to be removed.
 constexpr Duration succession_max = 4s;
 constexpr Duration succession_look_interval = 100ms;
-// Other nodes may start their last runs before a handover slightly late.
+// Other nodes may be slightly late in starting their last periodic jobs before a handover.
 constexpr Duration handed_over_margin = 50ms;
 
 }  // namespace
@@ -63,8 +63,8 @@ Task<> ClusterService::change_role(NodeRole to) {
   co_await done.event->wait(StopToken{}, cluster::leave_timeout);
 }
 
-// A node hands its work and its state to those that take part when it leaves, and learns nothing
-// afterwards. So it first lets newcomers begin, and crashed nodes be removed.
+// A leaving node hands its work and state to the current participants, and sees no later change. So
+// it first waits for new nodes to take part, and for crashed ones to be removed.
 Task<> ClusterService::wait_for_successors() {
   const SteadyTime deadline = clock_.steady() + succession_max;
   while (node_->role() == NodeRole::participant && clock_.steady() < deadline &&
@@ -126,7 +126,8 @@ void ClusterService::notice_pause() {
   const SteadyTime now = clock_.steady();
   if (now - pause_min <= tick_due_) return;
   resumed_ = now;
-  // The others may have done this node's work meanwhile, which its view doesn't show.
+  // During the pause, other nodes may have done this node's work, which its cluster view doesn't
+  // show.
   has_work_moved_ = true;
   peers_changed_.notify();
 }
@@ -143,7 +144,7 @@ Result<> ClusterService::on_announcement(std::string_view content) {
       announcement->at_ms < to_unix_milliseconds(clock_.wall()))
     return fail("the announcement has waited during a pause", ErrorKind::stopped);
   const bool is_replayed = announcements_.is_replayed(*announcement);
-  // No other node can change our role.
+  // Announcements about this node are rejected, since no other node may change its role.
   if (announcement->node == options_.node_name ||
       !announcements_.add(*announcement, clock_.wall())) {
     rejections_->count(is_replayed ? Rejection::replayed : Rejection::implausible);

@@ -20,7 +20,7 @@ struct ClusterLoadState {
 
   std::shared_ptr<const cluster::Plan> plan;  // The plan in force; never null.
   std::string coordinator;
-  cluster::Load own_load = 0;  // This and `own_largest` are the last measurements.
+  cluster::Load own_load = 0;  // `own_load` and `own_largest` are the last measurements.
   cluster::Load own_largest = 0;
   std::deque<Change> changes;  // The latest changes, newest first.
   // Load moved since the start.

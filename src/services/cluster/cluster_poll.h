@@ -22,7 +22,7 @@ class ClusterPoll {
   static constexpr size_t reply_bytes_max = 32 << 10;
 
   virtual ~ClusterPoll() = default;
-  // Answers for this id, for as long as the subscription lives.
+  // Registers `reply` to answer polls for this id, for as long as the subscription lives.
   [[nodiscard]] virtual Cluster::Subscription reply(std::string id, Reply reply) = 0;
   // Also asks members that don't take part. It returns within a few seconds.
   virtual Task<Replies> ask_all(std::string id) = 0;

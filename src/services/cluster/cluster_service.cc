@@ -233,7 +233,7 @@ std::vector<cluster::Peer> ClusterService::all_peers() const {
 Cluster::Subscription ClusterService::subscribe(std::function<void()> changed) {
   MutexLock lock(listeners_mutex_);
   const auto at = listeners_.insert(listeners_.end(), Listener{std::move(changed)});
-  // Components read the view when they are configured, and subscribe once everything else is, too.
+  // Components subscribe well after they have read the view, so they are notified at once.
   if (options_.is_enabled) at->changed();
   return Subscription([this, at] {
     MutexLock relock(listeners_mutex_);

@@ -158,11 +158,11 @@ class ClusterService final : public Cluster {
   // Announced changes, and the nodes that didn't support the last one. Only used on the strand.
   cluster::Announcements announcements_;
   std::set<std::string, std::less<>> unaware_;
-  bool is_everybody_told_ = false;     // Refers to the last announcement.
+  bool is_everybody_told_ = false;     // All nodes have got the last announcement.
   std::optional<WallTime> next_step_;  // When the work is redistributed.
   SteadyTime tick_due_ = SteadyTime::max();
   SteadyTime resumed_ = SteadyTime::min();  // When the process went on after its last pause.
-  bool is_urgent_ = false;                  // Listeners must be notified before the next step.
+  bool is_urgent_ = false;                  // Listeners must be notified despite the rate limit.
   bool has_work_moved_ = false;             // Listeners get notified once the rate limit allows it.
   bool has_begun_ = false;                  // This node has taken part. Until then it owns no work.
   bool are_peers_logged_ = true;
@@ -175,7 +175,7 @@ class ClusterService final : public Cluster {
   std::vector<std::shared_ptr<const cluster::Placement>> recent_placements_;
   std::atomic<bool> has_new_plan_ = false;
   AnyExecutor load_strand_;
-  std::unique_ptr<LoadSharing> load_;  // Null: this node uses the ring.
+  std::unique_ptr<LoadSharing> load_;  // Null if only the hash ring assigns work.
   std::atomic<bool> is_updating_ = false;
   Histogram* update_duration_ = nullptr;  // Null unless metrics are registered.
 

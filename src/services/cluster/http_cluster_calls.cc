@@ -12,8 +12,8 @@ namespace alloy {
 namespace {
 
 constexpr std::string_view calls_folder = "component/";
-// A message may begin with any byte, also with that of a cluster's name. Older releases don't send
-// this header, and leave that to be guessed.
+// This header says that a message has no cluster name in front, which its first byte can't prove.
+// Older releases don't send it, so the receiver has to guess.
 constexpr std::string_view unnamed_header = "alloy-cluster-unnamed";
 constexpr Duration call_connect_timeout = 2s;
 constexpr Duration call_answer_timeout = 10s;
@@ -180,14 +180,14 @@ bool HttpClusterCalls::is_for(std::string_view path) {
 
 Task<net::ServerResponse> HttpClusterCalls::handle(net::ServerRequest request) {
   if (request.http_major != 2) co_return net::ServerResponse{.status = 505};
-  // No page in a browser can send this type without asking first.
+  // Browsers can't send this content type without a CORS preflight, which keeps web pages out.
   if (request.headers.get("content-type") != cluster::transport_content_type) {
     co_return net::text_response(400, "unexpected content type");
   }
   cluster::InboundBudget::Share share(budget_);
   if (!share.has_place()) co_return net::text_response(503, "too much at once");
   request.body->set_timeout(call_read_timeout);
-  // The sender has given up by then. A slow sender must not block a place for ever.
+  // The sender has given up by this deadline. A slow one must not occupy a slot for ever.
   const SteadyTime deadline = real_clock().steady() + call_answer_timeout;
   std::string body;
   while (true) {

@@ -22,7 +22,7 @@ class HttpClusterCalls final : public ClusterCalls, public ClusterPoll {
   struct Options {
     std::string cluster_name;
     std::shared_ptr<const net::TlsPeerContext> tls;         // Null disables TLS.
-    std::function<std::vector<cluster::Peer>()> peers;      // Must be thread-safe.
+    std::function<std::vector<cluster::Peer>()> peers;      // This callback must be thread-safe.
     std::function<std::vector<cluster::Peer>()> all_peers;  // Like `peers`, plus viewer nodes.
   };
   HttpClusterCalls(AnyExecutor strand, Options options);

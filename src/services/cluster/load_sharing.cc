@@ -62,7 +62,7 @@ void LoadSharing::choose_coordinator() {
   for (const std::string& name : participants_)
     if (first.empty() && !ring_nodes_.contains(name)) first = name;
   if (first != state_.coordinator) report_due_ = {};
-  // If only nodes with the ring take part, there is no plan to wait for.
+  // If all participants only use the plain hash ring, there is no plan to wait for.
   if (first.empty() && !participants_.empty()) planned_.notify();
   state_.coordinator = first;
   wake_.notify();
@@ -92,7 +92,7 @@ Result<> LoadSharing::take(std::string_view body) {
     return std::unexpected(message.error());
   }
   const MutexLock lock(mutex_);
-  // A node with this name has been restarted, and now shares by load.
+  // A sender listed as using the hash ring has been restarted, and now shares work by load.
   if (ring_nodes_.erase(message->sender) > 0) choose_coordinator();
   wake_.notify();
   if (message->report) {

@@ -77,7 +77,7 @@ class LoadSharing final : public ClusterLoad {
   std::optional<cluster::Coordinator> coordinator_ GUARDED_BY(mutex_);
   ClusterLoadState state_ GUARDED_BY(mutex_);
   SteadyTime report_due_ GUARDED_BY(mutex_) = {};
-  // Since when reports have been waiting for first measurements.
+  // The time since which load reports have been waiting for the first measurements.
   std::optional<SteadyTime> unsettled_since_ GUARDED_BY(mutex_);
 
   Cluster::Subscription serving_;  // Declared last, to be destroyed before what it calls.

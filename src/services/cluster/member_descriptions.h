@@ -1,4 +1,4 @@
-// Tells a component how it has described itself on the other members (shared_work.h).
+// Gives a component the descriptions that it has published on other nodes (shared_work.h).
 #pragma once
 
 #include "cluster/offers.h"

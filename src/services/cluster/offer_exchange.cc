@@ -7,10 +7,10 @@ namespace {
 
 // This call id can't collide with the id of a component.
 constexpr const char* offer_notice_call = "offers/all";
-// Releases that don't announce their components take the same notice under this id.
+// Older releases, which don't announce their components, receive offers under this call id.
 constexpr const char* singleton_notice_call = "singletons/groups";
-// These calls probe older releases. One that answers the first supports the second, which it only
-// answers if it has singletons.
+// These calls probe nodes with older releases. A node that answers the first call also knows the
+// second, but only answers that if it runs singletons.
 constexpr const char* knows_singletons_call = "singletons/known";
 constexpr const char* has_singletons_call = "singletons";
 constexpr Duration singleton_round_interval = 500ms;
@@ -97,7 +97,7 @@ Result<> OfferExchange::take(std::string_view message) {
   if (notice.components)
     offer.components = share(&Offer::components, *std::move(notice.components));
   Contact& contact = sender->second;
-  // A node without offers doesn't repeat its notice by itself, so it answers each one.
+  // A node that announces no components doesn't repeat its notice, so it answers each one it gets.
   const bool is_new = std::exchange(contact.process, notice.process) != notice.process;
   const bool has_any = offer.groups || (offer.components && !offer.components->empty());
   if (has_any && (is_new || !has_offers())) contact.due = SteadyTime();
@@ -155,7 +155,7 @@ Task<> OfferExchange::tell(cluster::Peer peer) {
   news_.notify();
 }
 
-// A node that takes the notice sends its own.
+// A node that accepts our announcement sends its own in return.
 auto OfferExchange::call(cluster::Address to) -> Task<Result<Answer>> {
   cluster::OfferNotice notice = own_notice();
   CO_TRY(const bool takes_all,

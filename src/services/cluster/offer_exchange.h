@@ -28,7 +28,7 @@ class OfferExchange {
 
   explicit OfferExchange(Options options);
 
-  // Thread-safe.
+  // Announce a singleton group or component that this node can run. Both are thread-safe.
   Cluster::Subscription offer(cluster::SingletonGroup group);
   Cluster::Subscription offer(uint64_t component, std::string_view description);
   // run() and offers() must be called on the strand.
@@ -39,7 +39,7 @@ class OfferExchange {
   using Claim = cluster::Offers::Claim;
   struct Answer {
     bool is_older = true;             // The peer doesn't announce its components.
-    std::optional<Claim> claim = {};  // Set if the peer announces no singletons either.
+    std::optional<Claim> claim = {};  // Set for an old peer that doesn't even announce singletons.
   };
   struct Contact {
     cluster::Peer peer;
@@ -65,7 +65,7 @@ class OfferExchange {
   std::shared_ptr<const cluster::Offers> offers_ = std::make_shared<cluster::Offers>();
 
   Mutex mutex_;
-  std::map<cluster::SingletonGroup, size_t> own_ GUARDED_BY(mutex_);  // Offers per group.
+  std::map<cluster::SingletonGroup, size_t> own_ GUARDED_BY(mutex_);  // Offer count per group.
   std::multimap<uint64_t, std::string> components_ GUARDED_BY(mutex_);
   bool has_own_changed_ GUARDED_BY(mutex_) = false;
   Cluster::Subscription answering_older_ GUARDED_BY(mutex_);

@@ -100,7 +100,7 @@ class WayGraph {
     }
   }
 
-  // Links the receivers in a value, and returns a hash of the rest.
+  // Adds a link to each receiver in the value, and returns a hash of the value's other parts.
   uint64_t read(const Value& value, Stop& stop) {
     if (value.is_string()) return cluster::string_key(value.as_string());
     if (value.is_boolean()) return value.as_boolean() ? 2 : 1;

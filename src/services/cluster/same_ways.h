@@ -14,7 +14,7 @@ namespace alloy {
 
 using Directories = std::span<const ComponentDirectory* const>;
 
-// Returns the ways that lead to the component or away from it, as they would be without it.
+// Returns the data routes into and out of the component, as they would be if it were absent.
 std::vector<uint64_t> ways_past(std::string_view component, Directories directories);
 
 struct WaysQuery {

@@ -6,9 +6,9 @@
 
 namespace alloy {
 
-// Tells the other nodes that this one does its share of the component's work, while the result
-// lives. A rollout may rename the component, so one with the same description and an id that this
-// node lacks is taken for the same.
+// Tells other nodes that this one shares the component's work, as long as the result lives. A
+// rollout may rename the component, so a peer's component with an unknown id but the same
+// description counts as the same.
 [[nodiscard]] Cluster::Subscription offer_work(const Options& component,
                                                std::string_view description);
 

@@ -110,7 +110,7 @@ uint64_t StateCopies::news_of(const std::string& id) const {
 Task<> StateCopies::resume(const std::string& storage_path, Executor& executor, Logger logger,
                            StopToken stop) {
   const CheckedFile file{storage_path + "/alloy_copies", copies_file_kind};
-  // A storage folder that can't be read is reported by others.
+  // The error is ignored, since other code reports an unreadable storage folder.
   if (std::error_code ignored; std::filesystem::exists(file.path, ignored)) {
     const Result<std::string> text = file.read();
     const Result<> taken = text ? take_parts(*text) : std::unexpected(text.error());
@@ -145,7 +145,7 @@ Task<> StateCopies::run(std::string path, Executor* executor, Logger logger, Sto
   co_await calling.join();
 }
 
-// No calls are made until there is a copy, or a component that wants one.
+// Other nodes aren't called until there is a state backup, or a component that wants one.
 void StateCopies::begin_calls(TaskGroup& calling, const StopToken& stop) {
   std::vector<std::string> members;
   for (const cluster::Peer& peer : peers_())

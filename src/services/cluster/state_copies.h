@@ -24,8 +24,8 @@ class StateCopies {
   // A node that doesn't answer is awaited for this long.
   static constexpr Duration wait_max = 3s;
 
-  // The peers are sorted by name. They include viewers, since the last node may leave before
-  // its successor takes part. All arguments outlive it.
+  // The peers are sorted by name. They include viewers, since the last node may leave before its
+  // successor takes part. All constructor arguments must outlive this object.
   using Peers = std::function<std::vector<cluster::Peer>()>;
   StateCopies(Cluster& cluster, HttpClusterCalls& calls, Clock& clock, Peers peers);
 
@@ -39,7 +39,7 @@ class StateCopies {
 
   // Tells whether all other nodes have sent their copies. The first call asks for them.
   bool is_up_to_date();
-  // The end of a text may still be on its way.
+  // Returns the copies that other nodes sent for this id. The end of one may still be on its way.
   std::vector<std::string> texts_of(const std::string& id) const;
   // Returns a number that changes whenever another node adds to these texts.
   uint64_t news_of(const std::string& id) const;

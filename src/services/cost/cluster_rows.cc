@@ -101,7 +101,8 @@ net::Handler ClusterRows::around(net::Handler own) {
 Task<net::ServerResponse> ClusterRows::own_list(std::string query) {
   net::ServerRequest request;
   request.path = "cost";
-  // The samples of all nodes together decide the error, so a large cluster needs smaller ones.
+  // The estimate's error depends on the combined sample, so each node of a large cluster sends
+  // less.
   const size_t nodes = std::max<size_t>(cluster_.view()->ring.names().size(), 1);
   request.query = fmt::format("limit=1000&sample={}&{}", 4 * SeriesSample::size_max / nodes + 1,
                               only_parameters(query, {"signal", "by", "match", "sort", "q"}));

@@ -23,7 +23,7 @@ inline constexpr std::string_view otlp_family = "otelcol";
 // The usual component family for each signal, indexed by signal.
 inline constexpr std::array<std::string_view, 4> usual_families = {"prometheus", "loki",
                                                                    otlp_family, "pyroscope"};
-// Marks the sums of data for which the table had no room with all its labels.
+// Labels the sums of data whose own label set didn't fit into the table.
 inline constexpr std::string_view overflow_label = "__overflow__";
 inline constexpr std::string_view attribute_label = "__attribute__";
 inline constexpr std::string_view scope_label = "__scope__";
@@ -44,7 +44,7 @@ using MisleadingNames = std::map<std::string, bool, std::less<>>;
 std::span<const std::string_view> service_sources(std::span<const Label> labels);
 // Returns the value of a label or of service_label, or an empty text.
 std::string_view value_in(std::span<const Label> labels, std::string_view name);
-// Tells whether a label describes the sending, so that no rule or query can see it.
+// Tells whether a label only describes how data is sent, so that no rule or query can see it.
 bool is_about_sending(std::string_view name);
 // Tells whether the sums for data that overflowed the table still keep this label.
 bool is_main_label(std::string_view name);

@@ -178,7 +178,7 @@ bool Meter::restore(std::string_view saved) {
 
 bool Meter::has_room_in_journal() const { return journal_bytes_ < journal_bytes_usual; }
 
-// A series is noted with all its labels, also those that a whole request shares.
+// The journal records a series with all its labels, also those that a whole request shares.
 size_t Meter::journal_bytes_left() const {
   const size_t bytes_max = journal_bytes_limit();
   return std::min(bytes_max - std::min<size_t>(journal_bytes_, bytes_max), bytes_max / 8);
@@ -202,7 +202,7 @@ void Meter::add_to_journal(std::string_view notes, Signal signal, uint32_t now) 
   }
 }
 
-// The counting may have begun after the last saving, so each request says when that was.
+// Counting may have begun after the last save, so each request in the journal has that start time.
 void Meter::replay(std::string_view journal) {
   const MutexLock lock(turn_);
   std::vector<Label> labels;
@@ -234,7 +234,7 @@ void Meter::replay(std::string_view journal) {
   }
 }
 
-// The former journal stays until the file has its counts.
+// The previous journal is kept until its counts are saved in the main file.
 Result<size_t> Meter::save_in(const std::string& path) {
   std::error_code ignored;
   const std::string former = journal_path_ + "_former";
@@ -252,7 +252,7 @@ Result<size_t> Meter::save_in(const std::string& path) {
 Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logger logger,
                      StopToken stop) {
   const CheckedFile file{storage_path + "/alloy_cost", file_kind};
-  // A storage folder that can't be read is reported by others.
+  // If the storage folder can't be read, other code reports that.
   if (std::error_code ignored; std::filesystem::exists(file.path, ignored)) {
     Result<std::string> saved = file.read();
     if (saved && !restore(*saved)) saved = fail(file.path + " is too large for the memory limit");

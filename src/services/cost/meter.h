@@ -25,7 +25,7 @@ class Meter {
   // Replaces expanded values by their references, since all counted text can be searched.
   std::string masked(const std::string& text) const { return mask_ ? mask_(text) : text; }
 
-  // Remedies must spare the labels that these components need. They are set before any request.
+  // Proposed savings must keep the labels that these components need. Set them before any request.
   using Components = std::vector<const ComponentDirectory*>;
   void set_components(Components components) { components_ = std::move(components); }
   const Components& components() const { return components_; }
@@ -49,11 +49,11 @@ class Meter {
 
   // Lets `read` visit the tables, and counts for the next half hour.
   void look(const std::function<void(const Times&)>& read);
-  // Counts from now on as if somebody kept looking. Call it after resume().
+  // Counts permanently, not only after look(). Call it after resume().
   void count_always();
 
-  // Reads what the last run has left in the storage folder, and blocks for that. The task then
-  // tidies and saves until it is stopped.
+  // Loads the counts that the previous process has saved, which blocks. The task then cleans up and
+  // saves periodically until it is stopped.
   Task<> resume(const std::string& storage_path, AnyExecutor blocking, Logger logger,
                 StopToken stop);
 
@@ -69,7 +69,7 @@ class Meter {
   void tidy();
   // Returns the encoded counts, or an empty text if the meter isn't counting.
   std::string save();
-  // Series age by the time since save(), as on the bill. Returns false if nothing was restored.
+  // Restores saved counts, aged by the time since save(). Returns false if nothing was restored.
   bool restore(std::string_view saved);
 
  private:

@@ -20,7 +20,7 @@ class NeededLabels {
  public:
   NeededLabels(std::span<const ComponentDirectory* const> directories, Signal signal);
 
-  // Forgets the components that get no data from component `id`, and labels that are only added.
+  // Drops the components that aren't downstream of `id`, and labels that are added but never read.
   // Call it before any lookup.
   void keep_those_behind(std::string_view id);
 
@@ -34,7 +34,7 @@ class NeededLabels {
   struct Reader {
     std::string id;
     std::string texts = {};
-    std::vector<RegularExpression> patterns = {};  // The component reads labels that match these.
+    std::vector<RegularExpression> patterns = {};  // Patterns of the label names that it reads.
     std::set<std::string, std::less<>> added =
         {};  // The component adds these labels if they are missing.
     std::vector<CapsulePointer> inputs = {};

@@ -113,7 +113,8 @@ Readers::Readers(const Usage& usage, Signal signal) : usage_(usage), signal_(sig
   }
 }
 
-// The backend decides which labels OTLP gets, and the sums of overflow_label have lost theirs.
+// Some labels are unknown: the backend chooses those of OTLP data, and overflow sums have lost
+// theirs.
 void Readers::add_labels(std::span<const Label> labels) {
   if (nameless_.empty()) return;
   const bool is_otlp = value_of(labels, family_label) == otlp_family;
@@ -249,7 +250,7 @@ std::map<size_t, std::string> Readers::broken_without(const Names& removed) cons
   return with_dependents(std::move(broken));
 }
 
-// Returns these uses, plus all that inherit their lag through recording rules.
+// Returns these selectors, plus all that inherit their delay through recording rules.
 std::set<const Use*> Readers::with_later_readers(std::set<const Use*> uses) const {
   std::vector<const Use*> open(uses.begin(), uses.end());
   while (!open.empty() && has_time_for(1)) {

@@ -30,10 +30,10 @@ class Readers {
 
   const Usage& usage_;
   const Signal signal_;
-  std::vector<const Use*> nameless_;  // Uses without a metric name, not matched yet.
+  std::vector<const Use*> nameless_;  // Query selectors without a metric name, still unmatched.
   std::set<const Use*> found_;
-  std::set<const Use*> split_;  // Uses whose sums may also include unchanged series.
-  // A use that would read the series if it weren't for these labels.
+  std::set<const Use*> split_;  // Selectors whose sums may also include unchanged series.
+  // A query's selector that would match the series if it weren't for these labels.
   struct Excluding {
     const Use* use;
     std::vector<std::string> labels;

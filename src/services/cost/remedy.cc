@@ -94,8 +94,8 @@ std::string aggregate_text(const Grouping& grouping, const Branch& branch, const
       gauges.insert(name);
     }
   }
-  // Each replica's own total would begin at another time, and jump when the backend changes over.
-  // A rule may not name that label in `by`.
+  // Totals per HA replica would begin at different times, and jump when the backend fails over. A
+  // label that the rule names in `by` can't be the replica label.
   const auto replica = std::ranges::find_if(branch.labels, [&](std::string_view name) {
     return trim(name, "_").ends_with("replica") && !(grouping.by && grouping.keeps(name));
   });
@@ -150,7 +150,7 @@ std::string ottl_condition(const Matcher& matcher, const OttlWords& words) {
   if (matcher.label == scope_label) path = "scope.name";
   if (matcher.label == severity_label) path = "log.severity_text";
   const bool is_attribute = path.ends_with(']');
-  // Only IsMatch compares a number or a boolean with its text.
+  // Only OTTL's IsMatch can compare a number or boolean attribute with a text.
   const std::string& value = matcher.value;
   const bool may_be_no_text = is_attribute && (value == "true" || value == "false" ||
                                                value.find_first_of("0123456789-[{") == 0);
@@ -268,7 +268,7 @@ Branch::Branch(const Remedy& remedy, std::span<const Label> first)
     matchers.back().label = sources.back();
     for (const std::string_view source : sources.first(sources.size() - 1))
       matchers.push_back({std::string(source), Operation::equal, "", {}});
-    // Streams without this label have their service in a later one.
+    // Streams without this label take their service name from a label later in the list.
     if (matcher.accepts("") && family != otlp_family && sources.back() != "job")
       matchers.push_back({std::string(sources.back()), Operation::not_equal, "", {}});
   }

@@ -17,7 +17,7 @@ inline constexpr size_t names_max = 100;
 struct Remedy {
   Signal signal = Signal::metrics;
   Matchers matchers;
-  // If unset, the data is dropped. If set, metrics are summed and other signals lose attributes.
+  // If unset, matching data is dropped. Else metrics are summed, and other signals lose attributes.
   std::optional<Grouping> grouping = {};
 };
 

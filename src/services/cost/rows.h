@@ -20,7 +20,7 @@ struct Counted {
 inline bool is_idle(const Amount& amount) { return amount.series == 0 && amount.items == 0; }
 
 struct Row {
-  std::string_view name;  // The text belongs to the table.
+  std::string_view name;  // Points into memory that the cost table owns.
   Amount amount = {};
   int64_t values = 0;
   SeriesSample sample = {};

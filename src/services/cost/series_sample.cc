@@ -11,7 +11,7 @@ namespace alloy::cost {
 namespace {
 
 constexpr uint64_t is_active = 1;
-constexpr uint64_t was_active = 2;  // Active at Times::growth_begin.
+constexpr uint64_t was_active = 2;  // The series was active at Times::growth_begin.
 constexpr uint64_t marks = is_active | was_active;
 
 }  // namespace

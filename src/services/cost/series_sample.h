@@ -1,8 +1,8 @@
-// Finds out how many series the nodes of a cluster have in common. A target that moves, or a sender
-// behind a load balancer, takes a series through several nodes, but the bill has it once.
+// Estimates how many series the nodes of a cluster have in common. A target that moves, or a sender
+// behind a load balancer, takes a series through several nodes, but it is billed once.
 //
-// Each node sends the smallest hashes of its series. Below the limit that all of these samples
-// reach, they have the same share of doubles as the whole sets.
+// Each node sends the smallest hashes of its series. In the range that all these samples cover, the
+// share of duplicates is the same as among all series.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ class SeriesSample {
   static constexpr size_t entry_bytes = 6;
 
   void keep_smallest(size_t size);
-  // Returns the number of distinct series with this mark, divided by their number with duplicates.
+  // Returns the ratio of distinct series to all series, among entries with this activity tag.
   double distinct_share(uint64_t mark) const;
 
   // An entry is a hash whose two lowest bits say when its series was active.

@@ -209,7 +209,7 @@ Amount Table::amount_of(const Counts& counts, const Times& times) {
   amount.items = static_cast<double>(counts.items[0]) + counts.items[1];
   amount.bytes = counts.bytes[0] + counts.bytes[1];
   double seconds = std::max(times.now - times.sums_begin, 1.0);
-  // The rate of a steady series mustn't depend on how many of its intervals happen to fit in.
+  // A steady series' rate mustn't depend on how many of its samples fall into the time window.
   if (counts.samples > 1 && counts.weight > 0) {
     const double interval = (counts.last_ms - counts.first_ms) / 1000.0 / (counts.samples - 1);
     const double covered = amount.items * interval;
@@ -266,7 +266,7 @@ void Table::forget(uint32_t last_before) {
     misleading_names_.clear();
   }
   const auto is_old = [&](const Entry& entry) { return entry.counts.last < last_before; };
-  // Senders wait while the table is rebuilt, so that must be worth it.
+  // Senders wait while the table is rebuilt, so it is only done if enough entries are old.
   const auto old = static_cast<size_t>(std::ranges::count_if(entries_, is_old));
   if (old <= entries_.size() / (bytes_ < bytes_max_ - bytes_max_ / 8 ? 8 : 64)) return;
   std::erase_if(entries_, is_old);

@@ -98,7 +98,7 @@ class Table {
   // This struct is saved to disk byte for byte.
   struct Counts {
     uint64_t hash = 0;
-    std::array<double, 2> bytes = {};  // The current period comes first.
+    std::array<double, 2> bytes = {};  // Bytes of the current and the previous period.
     std::array<uint32_t, 2> items = {};
     uint32_t first = 0;
     uint32_t last = 0;
@@ -106,7 +106,7 @@ class Table {
     uint32_t samples = 0;
     uint32_t first_ms = 0;
     uint32_t last_ms = 0;
-    uint32_t weight = 1;  // 0 for the sums of label sets that had no room.
+    uint32_t weight = 1;  // 0 for the overflow sum of label sets that didn't fit.
 
     void add(const Sent& sent, uint32_t now);
   };
@@ -135,10 +135,10 @@ class Table {
 
   const size_t bytes_max_;
   mutable Mutex mutex_;
-  size_t bytes_ GUARDED_BY(mutex_) = 0;  // Doesn't include `witnesses_`.
+  size_t bytes_ GUARDED_BY(mutex_) = 0;  // The table's memory, without `witnesses_`.
   std::deque<Pair> pairs_ GUARDED_BY(mutex_);
   std::deque<Entry> entries_ GUARDED_BY(mutex_);
-  IdTable pair_numbers_ GUARDED_BY(mutex_);  // Holds each pair's index plus one.
+  IdTable pair_numbers_ GUARDED_BY(mutex_);  // Holds each label's index plus one.
   IdTable entry_numbers_ GUARDED_BY(mutex_);
   std::unordered_map<uint64_t, Witness> witnesses_ GUARDED_BY(mutex_);
   MisleadingNames misleading_names_ GUARDED_BY(mutex_);

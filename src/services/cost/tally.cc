@@ -11,7 +11,7 @@ void Tally::begin(Signal signal, std::string_view family, std::string_view tenan
   push({tenant_label, tenant.empty() ? destination_.tenant : tenant});
 }
 
-// Data that has one of our own labels still makes a series of its own, but can't pose as another.
+// A label named like one of our own still sets its series apart, but can't pose as ours.
 void Tally::Level::add(const Label& label) {
   if (is_about_sending(label.name) || label.name == attribute_label) {
     tally_.hash_ += ~hash_of(label);

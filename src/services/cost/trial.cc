@@ -58,7 +58,7 @@ Trial::TriedBranch& Trial::branch_of(std::span<const Label> labels) {
   return branches_.try_emplace(key, saving_.remedy, labels).first->second;
 }
 
-// Like an aggregation, a drop leaves `up` alone unless it names it.
+// Like an aggregation, a drop rule only affects the metric `up` if it names it.
 bool Trial::takes(TriedBranch& branch, std::span<const Label> labels) const {
   if (branch.family != "prometheus") return true;
   const bool is_up = value_of(labels, metric_name_label) == "up";
@@ -167,7 +167,7 @@ Result<Saving> Trial::finish() {
 
 std::vector<std::string> Trial::spare_labels() const {
   std::vector<std::string> spare;
-  // OTTL adds up within one request, which is only safe for deltas.
+  // OTTL only sums within one request, which is only safe for deltas, so OTLP has no spare labels.
   for (const auto& [key, branch] : branches_)
     if (branch.family == otlp_family) return spare;
   for (const auto& [name, value] : values_) {
@@ -180,7 +180,7 @@ std::vector<std::string> Trial::spare_labels() const {
   return spare;
 }
 
-// Each trial is about one value of a label, so one pass serves all of them.
+// Each what-if estimate concerns one value of a label, so one scan of the data serves all.
 using Trials = std::map<std::string_view, Trial>;
 
 void run_trials(const Counted& counted, std::string_view label, Trials& trials) {

@@ -14,8 +14,8 @@ struct Saving {
   Amount before = {};
   Amount after = {};
   std::string text = {};
-  std::map<size_t, std::string> breaks = {};  // The index of each query, and the reason.
-  Names removed = {};                         // The counted data loses these labels.
+  std::map<size_t, std::string> breaks = {};  // Maps each broken query's index to the reason.
+  Names removed = {};                         // The labels that the saving removes.
 };
 
 Result<Saving> try_remedy(const Counted& counted, Remedy remedy, const Usage& usage,

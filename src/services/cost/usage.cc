@@ -103,7 +103,7 @@ Result<Use> use_of(const QueryToken& selector) {
   return use;
 }
 
-// Returns nothing if a variable says which labels stay.
+// Parses a by/without clause. Returns nothing if its labels depend on a Grafana variable.
 std::optional<Grouping> grouping_of(const QueryToken* list) {
   std::vector<std::string> names;
   if (list == nullptr) return Grouping{.by = names, .without = {}};
@@ -121,7 +121,7 @@ bool is_shorter(std::string_view written, Duration limit) {
   return parse_duration(length).value_or(limit) < limit;
 }
 
-// Follows each selector outwards through its parentheses, until it meets a sum or something else.
+// Follows each selector outwards through its parentheses, to see whether it is summed.
 class UseFinder {
  public:
   explicit UseFinder(std::vector<QueryToken> tokens) : tokens_(std::move(tokens)) {}
@@ -139,7 +139,7 @@ class UseFinder {
   struct Frame {
     std::string function;
     const QueryToken* list = nullptr;
-    std::optional<size_t> use = {};  // The selector that is the only operand, while tracked.
+    std::optional<size_t> use = {};  // The index of the selector that is the sole operand, if any.
     bool has_operand = false;
     bool is_linear = true;
   };
@@ -253,7 +253,7 @@ void UseFinder::close() {
 // changes nothing only if the function around them would merge them in the same way.
 class StreamCheck {
  public:
-  // The tokens belong to the caller, and are those of LogQL.
+  // `tokens` are those of a LogQL query, and belong to the caller.
   explicit StreamCheck(std::span<const QueryToken> tokens) : tokens_(tokens) {}
 
   bool needs_single_streams() const {
@@ -288,7 +288,7 @@ class StreamCheck {
     if (function == "max_over_time" || function == "min_over_time") return function.substr(0, 3);
     return contains(adding, function) ? "sum" : "no function";
   }
-  // `after` is the place behind the function's arguments.
+  // `after` is the index of the token after the function's arguments.
   bool is_merged(size_t name, size_t after) const {
     if (at(after) == "by" || at(after) == "without") return at(after) == "by";
     while (at(after) == "*" || at(after) == "/") after += 2;

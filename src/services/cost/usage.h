@@ -27,7 +27,7 @@ struct Query {
   bool may_be_logql = true;
   bool needs_single_streams = false;  // The LogQL result depends on which lines share labels.
   bool has_outer_condition = false;   // An alert of Grafana has its conditions beside its queries.
-  size_t first_of_alert = 0;          // The index of the first query of such an alert.
+  size_t first_of_alert = 0;          // The index of the first query of its Grafana alert.
 };
 inline constexpr std::string_view recording_rule = "recording rule";
 
@@ -35,17 +35,18 @@ inline constexpr std::string_view recording_rule = "recording rule";
 struct Use {
   // Returns why the query's result changes if the metric is added up over the label, or nothing.
   std::optional<std::string> objection(std::string_view label) const;
-  // Returns why the result changes with totals of prometheus.aggregate, whichever labels they drop.
+  // Returns why the query's result would change with prometheus.aggregate, whichever labels it
+  // drops.
   std::optional<std::string> objection_to_totals() const;
   bool accepts_name(std::string_view name) const;
 
   size_t query = 0;
-  size_t group = 0;        // Equal for uses whose results may be combined; in ascending order.
+  size_t group = 0;        // Selectors whose results may be combined share this rising id.
   Matchers matchers = {};  // Omits matchers whose value depends on a variable.
   std::set<std::string, std::less<>> selecting = {};
   bool has_name = false;
   std::optional<Grouping> sum = {};  // Set if only a sum of the series matters.
-  bool reads_values = true;          // If false, only increase or presence matters.
+  bool reads_values = true;  // If false, the query only uses a series' increase or presence.
   bool has_short_range = false;
   bool has_offset = false;  // The offset covers the lag of aggregated totals.
   // The query takes a rate up to now, which lagging totals make too low. Quantiles aren't affected.
@@ -55,7 +56,7 @@ struct Use {
   bool needs_true_rate = false;  // A low rate would be recorded, or fire or hide an alert.
   bool has_counter_name = false;
   bool has_gauge_name = false;
-  bool reads_increase = false;  // Reads an increase of floats, not of native histograms.
+  bool reads_increase = false;  // The query takes an increase of floats, not native histograms.
 };
 
 // All of these functions charge the thread's evaluation budget.

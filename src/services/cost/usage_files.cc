@@ -42,7 +42,7 @@ Result<YamlNode> tree_of(const JsonNode& json, size_t depth) {
   return node;
 }
 
-// Says what the nodes around a query have said about it. The texts belong to the tree.
+// The owner of a query, as the YAML nodes around it describe it. The texts belong to the tree.
 struct Owner {
   void learn(const YamlNode& node) {
     const auto take = [&](std::string_view key, std::string_view as) {

@@ -12,7 +12,7 @@ namespace alloy::graphql {
 
 struct ApiOptions {
   bool is_enabled = false;
-  bool has_playground = false;  // Has no effect unless the API is enabled.
+  bool has_playground = false;  // Serves the playground, if the API is enabled.
   BuildDetails build;
 };
 

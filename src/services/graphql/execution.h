@@ -38,7 +38,7 @@ class FieldArguments {
 
 struct FieldValue;
 
-// Something with fields. `field` is only asked for those that its type has.
+// A GraphQL object. `field` is only called for the fields that its type has.
 struct ObjectValue {
   std::string_view type;
   std::function<Result<FieldValue>(std::string_view field, const FieldArguments&)> field;

@@ -12,7 +12,7 @@ namespace {
 // limit, nested fragments could take for ever.
 constexpr size_t steps_max = 100'000;
 
-// Each name is searched among all others, and a step is as much as this many comparisons.
+// Each name is compared with all others. This many comparisons count as one step of the limit.
 constexpr size_t comparisons_per_step = 256;
 
 size_t count_comparisons(const std::vector<Argument>& members, bool is_list) {

@@ -21,7 +21,7 @@ class FieldConflicts {
  private:
   struct Entry {
     const Selection* field;
-    size_t spread;  // The fragment of the selection that it comes from; 0 means none.
+    size_t spread;  // The fragment that the field comes from; 0 means none.
     size_t order;   // The field's position in the request.
   };
   using Entries = std::vector<Entry>;
@@ -29,14 +29,15 @@ class FieldConflicts {
   void collect(const std::vector<Selection>& selections, size_t spread, size_t& spread_count,
                std::set<std::string_view>& visited, Entries& out);
   Entries fields_of(const std::vector<Selection>& selections);
-  // Returns the reason why the two can't have the same name, or an empty text.
+  // Returns why the two fields can't share a response name, or an empty text if they can.
   std::string reason(const Selection& a, const Selection& b);
   // Tells whether the request may take more steps. If not, this is reported once.
   bool may_go_on(Place place, size_t steps = 1);
 
   const Document& document_;
   QueryErrors& errors_;
-  std::set<std::pair<const Selection*, const Selection*>> compared_;  // Each pair is compared once.
+  // Field pairs already compared.
+  std::set<std::pair<const Selection*, const Selection*>> compared_;
   size_t steps_ = 0;
 };
 

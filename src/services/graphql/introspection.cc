@@ -5,7 +5,7 @@
 namespace alloy::graphql {
 namespace {
 
-// Each object shows a part of the schema, which outlives them.
+// The objects refer to parts of the schema, which outlives them.
 template <class T, class F>
 FieldValue list_of(const std::vector<T>& parts, F show) {
   std::vector<ObjectValue> objects;

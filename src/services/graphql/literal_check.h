@@ -6,12 +6,12 @@
 
 namespace alloy::graphql {
 
-// Checks a literal that is no variable, without what is inside it.
+// Checks the type of a literal other than a variable, but not its elements or members.
 void check_literal(const Literal& literal, const TypeReference& expected, const Schema& schema,
                    QueryErrors& errors);
 
-// Checks that a variable may stand where `expected` is. With a default, of itself or of the place,
-// it may be missing.
+// Checks that a variable's type fits `expected`. It may be missing if the variable or the argument
+// that uses it has a default.
 void check_variable(const Literal& use, const VariableDefinition& variable,
                     const TypeReference& expected, bool place_has_default, QueryErrors& errors);
 

@@ -14,7 +14,7 @@ struct InputDefinition {
   std::string name;
   TypeReference type;
   std::string description;
-  std::optional<std::string> default_value = std::nullopt;  // In GraphQL syntax.
+  std::optional<std::string> default_value = std::nullopt;  // Written in GraphQL syntax.
 
   bool has_to_be_given() const { return type.is_required && !default_value; }
 };
@@ -51,7 +51,7 @@ struct DirectiveDefinition {
 };
 
 struct Schema {
-  std::vector<TypeDefinition> types;  // Sorted by name.
+  std::vector<TypeDefinition> types;  // The types are sorted by name.
   std::vector<DirectiveDefinition> directives;
 
   const TypeDefinition* find_type(std::string_view name) const;

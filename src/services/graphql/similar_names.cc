@@ -16,7 +16,7 @@ size_t distance_between(std::string_view a, std::string_view b) {
 }  // namespace
 
 std::string did_you_mean(std::string_view written, std::span<const std::string> candidates) {
-  constexpr size_t written_bytes_max = 100;  // No name is longer, and comparing is slow.
+  constexpr size_t written_bytes_max = 100;  // No real name is longer, and comparing is slow.
   constexpr size_t named_max = 5;
   if (written.size() > written_bytes_max) return "";
   const size_t distance_max = written.size() * 2 / 5 + 1;

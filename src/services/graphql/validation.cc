@@ -61,7 +61,7 @@ class Validator {
   size_t visits_ = 0;
 };
 
-// Each operation visits its fragments again.
+// Visits are limited, since each operation visits its fragments again.
 bool Validator::may_visit(Place place) {
   constexpr size_t visits_max = 200'000;
   if (++visits_ == visits_max) refuse(place, "the query uses its fragments too often");

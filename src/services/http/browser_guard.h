@@ -16,8 +16,8 @@ bool is_loopback_address(std::string_view listen_address);
 
 enum class Reach : unsigned char { network, loopback };
 
-// An error says why the request is refused. Programs pass that are no browsers, and browsers that
-// show our own pages or follow a link to one.
+// Fails with the reason if the request is refused. Clients other than browsers are allowed, and so
+// are browsers that show our own pages or follow a link to one.
 Result<> check_browser(const net::ServerRequest& request, Reach reach, Links links);
 
 }  // namespace alloy

@@ -44,7 +44,7 @@ class ComponentHttp {
   // always uses plain http. Exporters put it into __address__.
   virtual const std::string& memory_address() const = 0;
 
-  // host:port where the server listens; empty where it doesn't yet, or not to the outside.
+  // Returns the server's host:port; empty if it isn't listening yet, or not to the outside.
   virtual std::string listen_address() const { return {}; }
 
   // The path under which serve() makes a component reachable: "/api/v0/component/<global_id>/".

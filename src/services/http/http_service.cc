@@ -394,7 +394,7 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const auto is_shut = [this, is_kept = contains(kept_routes, std::string_view(request.path))] {
     return state_->takes_only_reloads && !is_kept;
   };
-  const bool was_shut = is_shut();  // Read before `auth`: set_auth() clears it last.
+  const bool was_shut = is_shut();  // Read before `auth`, as set_auth() clears the flag last.
   const auto auth = state_->current_auth();
   // The other nodes are not the user's clients, and have no credentials to send.
   const bool is_cluster = request.path.starts_with(cluster::transport_path);

@@ -52,13 +52,13 @@ struct HttpServiceOptions {
   std::optional<SupportBundleParts> support_bundle;
   std::string version;
   graphql::ApiOptions graphql = {};
-  std::span<const pages::PageFile> page_files;  // Empty if built without Node.js.
+  std::span<const pages::PageFile> page_files;  // The UI's files; none in builds without Node.js.
   pages::RecentLog* recent_log = nullptr;       // The program's log, for the pages.
   ScrapedTargets* scraped_targets = nullptr;
   MemoryBudget* memory = nullptr;
   // The result of the last load as JSON for the pages, and routes that need more than the services.
   std::function<std::string()> last_load;
-  // Changes the answers of the API, if it is set.
+  // An optional filter that rewrites the API's responses.
   std::function<std::string(std::string)> restate = nullptr;
   std::function<void(HttpRouter&, const std::string& api)> add_more_routes;
   Clock& clock = real_clock();
@@ -89,8 +89,8 @@ class HttpService final : public ComponentHttp {
 
   // Makes the components available to requests. They must outlive the service's last request.
   void set_components(const ComponentDirectory& directory, const ComponentDirectory& remote);
-  // Until this is called only /-/ready is answered: the configuration has not yet said who may ask
-  // for more.
+  // Until this is called, only /-/ready is served, since the authentication settings aren't known
+  // yet.
   void open();
   // Requests to /-/ready succeed from now on.
   void set_ready();

@@ -36,7 +36,7 @@ const ComponentDirectory* directory_of(const LiveStreams& streams, std::string_v
 struct Records {
   struct Piece {
     std::string text;
-    std::list<MemoryAllowance::Share> shares;  // Each record's memory, held until it is written.
+    std::list<MemoryAllowance::Share> shares;  // Each record's memory reservation, until written.
   };
 
   explicit Records(std::shared_ptr<MemoryAllowance> of_all) : allowance(std::move(of_all)) {}

@@ -11,8 +11,8 @@
 
 namespace alloy {
 
-// Counts the memory of one page. As much again stays reserved until it is destroyed, because
-// strings are copied when they grow. It is thread-safe.
+// Counts the memory of one HTTP response. The same amount again stays reserved while this object
+// lives, because strings are copied when they grow. It is thread-safe.
 class PageMemory {
  public:
   // `memory` is null where the program's limit is unknown.

@@ -39,7 +39,7 @@ struct CollectedLog {
   }
 };
 
-// Seconds between 1 and 30, with Grafana Alloy's texts for everything else.
+// Parses `duration` as 1 to 30 seconds. Other values fail with Grafana Alloy's error texts.
 Result<Duration> duration_of(const ServerRequest& request) {
   const auto text = query_parameter(request.query, "duration");
   if (!text) return 30s;

@@ -11,7 +11,7 @@
 
 namespace alloy {
 
-// A member of the cluster; without clustering this process alone.
+// A member of the cluster. Without clustering, this process is the only one.
 struct Peer {
   std::string name;
   std::string address;

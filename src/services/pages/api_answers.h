@@ -38,7 +38,7 @@ struct ListQuery {
   // A stop cuts the list short, so json_answer() must get the same token.
   StopToken stop = {};
 
-  // Errors name the parameter.
+  // Parses a URL query. Errors name the invalid parameter.
   static Result<ListQuery> parse(std::string_view query,
                                  std::function<std::string(std::string)> restate = nullptr,
                                  StopToken stop = {});
@@ -62,7 +62,7 @@ void write_list(JsonWriter& json, const List& list, const ListQuery& query, Text
   json.close(']').key("offset").count(query.offset).key("total").count(total).close('}');
 }
 
-// Lets `write` write its own copy of the item when the client has read what comes before it.
+// Defers writing a copy of the item until the client has read the preceding output.
 template <class Item, class Write>
 void write_later(JsonWriter& json, Item item, Write write) {
   json.later([item = std::move(item), write = std::move(write)](JsonWriter& out) {

@@ -15,7 +15,7 @@
 namespace alloy::pages {
 namespace {
 
-// An answer may take this much, and also copy what the program holds.
+// Answering a request may use this much memory, plus a copy of the program's data.
 constexpr uint64_t answering_bytes_base = uint64_t{512} << 20;
 
 // A text or list that grows takes twice its size for a moment, and the pipelines need the rest.
@@ -68,7 +68,7 @@ Task<> stop_when_client_leaves(const net::ServerRequest* request, Duration watch
 }
 
 net::ServerResponse answer_under_ceiling(const std::function<net::ServerResponse()>& work) {
-  // The caller has tasks to wait for, so the failure of an allocation can't be left to the server.
+  // A failed allocation is caught here, because the caller must still await its tasks.
   try {
     auto response = under_ceiling(answering_bytes_base + resident_bytes(), std::cref(work));
     return response ? *std::move(response) : error_answer(500, response.error().message());
@@ -126,7 +126,7 @@ Task<net::ServerResponse> answer_in_turn(AnyExecutor turns, const net::ServerReq
       turns, [&] { return answer_under_ceiling([&] { return work(stop.get_token()); }); });
   answered.request_stop();
   co_await watching.join();
-  // Further pieces end with the program too. Writing them fails by itself if the client has left.
+  // A streamed body also ends at shutdown. Writing it fails by itself if the client has left.
   if (response.stream) {
     response.stream = [on_end, stream = std::move(response.stream)](
                           std::shared_ptr<net::BodyWriter> out) { return stream(std::move(out)); };

@@ -44,11 +44,11 @@ struct ClientEvaluations {
   // The function may block. `budget` is also installed as the thread's budget.
   using Work = std::function<Result<net::ServerResponse>(Text text, EvaluationBudget& budget)>;
 
-  // The requests to one handler take turns, so that its limits also hold for many clients together.
+  // The handler runs one request at a time, so that its limits also hold for many clients together.
   net::Handler handler(Rules rules, Work work) const;
 
-  // This is for a page that takes no text, but whose work grows with the configuration. Its
-  // requests take turns too, and one whose client has left while it waited isn't begun.
+  // The handler of a page that takes no input, but whose work grows with the configuration. Its
+  // requests run one at a time too, and are skipped if their client has left meanwhile.
   using Page = std::function<net::ServerResponse(const net::ServerRequest&, const StopToken&)>;
   net::Handler page(Page answer) const;
 };

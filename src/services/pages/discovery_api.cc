@@ -40,7 +40,8 @@ bool is_relabelled(const ComponentInfo& info) {
   });
 }
 
-// Targets that another component relabels are shown there.
+// Lists the components that find or relabel targets. Relabelled targets appear under the
+// relabeller.
 std::vector<FinderPointer> find_finders(const DiscoveryApi& api, std::string_view only) {
   static const RelabelRules no_rules;
   std::vector<FinderPointer> finders;
@@ -130,7 +131,7 @@ ServerResponse discovery_answer(const DiscoveryApi& api, const ServerRequest& re
   return json_answer(json.close('}'), stop);
 }
 
-// One target, rule by rule.
+// Responds with the labels of one target after each relabelling rule.
 ServerResponse steps_answer(const DiscoveryApi& api, const ServerRequest& request,
                             const StopToken& stop) {
   const std::string component = query_parameter(request.query, "component").value_or("");

@@ -13,7 +13,7 @@ namespace alloy::pages {
 struct DiscoveryApi {
   ProgramWatch& watch;
   std::function<const ComponentDirectory*(std::string_view id)> directory_of;
-  std::function<std::string(std::string)> restate = nullptr;  // See ListQuery::restate.
+  std::function<std::string(std::string)> restate = nullptr;  // Masks an answer before it is shown.
 
   // Adds the routes below `api`, which ends with a slash.
   void add_routes(HttpRouter& router, const std::string& api,

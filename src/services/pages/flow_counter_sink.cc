@@ -20,7 +20,7 @@ std::optional<MetricView> family_of(Part part) {
       return counter("alloy_data_refused_total", "Items or requests that senders have to repeat.");
     case Part::waiting:
       return MetricView{.name = "alloy_data_waiting", .help = "Items that wait in a queue."};
-    case Part::left_out:  // This may be a difference of two counters, so it can go down.
+    case Part::left_out:  // Not exported: as a difference of counters, it can fall.
     case Part::no_input:
       break;
   }

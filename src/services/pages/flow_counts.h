@@ -21,7 +21,7 @@ enum class Part : unsigned char {
   out,
   waiting,   // The items that are in a queue right now.
   lost,      // Dropped although it was needed.
-  left_out,  // Dropped by the configuration.
+  left_out,  // Items that the configuration drops on purpose.
   refused,   // Not taken; the sender still has it.
   no_input,  // A source has nothing to read, right now.
 };
@@ -30,7 +30,7 @@ struct Flow {
   Signal signal = Signal::metrics;
   Part part = Part::in;
   std::string reason;  // Why the data was lost, left out or refused.
-  double total = 0;    // The count since the start; the current value for `waiting`.
+  double total = 0;    // The count since the start, or for the part `waiting`, the current amount.
 
   bool is_same(const Flow& other) const {
     return signal == other.signal && part == other.part && reason == other.reason;

@@ -5,11 +5,11 @@
 namespace alloy::pages {
 namespace {
 
-constexpr int64_t rate_steps = 6;  // Two minutes: two scrapes at the default interval.
+constexpr int64_t rate_steps = 6;  // Rates cover two minutes: two default scrapes.
 
 size_t place_of(int64_t step) { return static_cast<size_t>(step) % history_steps; }
 
-// These parts say how things are now; the others count.
+// Tells whether a flow figure is a gauge rather than a counter.
 bool is_level(Part part) { return part == Part::waiting || part == Part::no_input; }
 
 double seconds_in(Duration duration) { return std::chrono::duration<double>(duration).count(); }

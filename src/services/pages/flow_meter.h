@@ -27,7 +27,7 @@ struct FlowRate {
   Signal signal = Signal::metrics;
   Part part = Part::in;
   std::string reason;
-  double rate = 0;   // Two-minute average; the current value for `waiting`.
+  double rate = 0;   // The two-minute average, or for the part `waiting`, the current amount.
   double total = 0;  // The count since the component started.
   History history{};
 };
@@ -60,7 +60,7 @@ class FlowMeter {
   const SteadyTime started_;
   Mutex mutex_;
   int64_t step_ GUARDED_BY(mutex_) = 0;      // The current step, counted from `started_`.
-  Duration last_read_ GUARDED_BY(mutex_){};  // Measured from `started_`.
+  Duration last_read_ GUARDED_BY(mutex_){};  // The time of the last read, relative to `started_`.
   std::map<std::string, std::vector<Meter>, std::less<>> meters_ GUARDED_BY(mutex_);
 };
 

@@ -58,7 +58,7 @@ JsonWriter& JsonWriter::later(WriteMore write, size_t kept_bytes) {
 
 std::string JsonWriter::take() {
   constexpr size_t piece_bytes = 64 << 10;
-  // A call may have nothing to write. The piece is a blank then, so that the work can be stopped.
+  // After this many calls without output, a blank is returned, so that the work can be stopped.
   constexpr int calls_max = 16;
   JsonWriter piece;
   for (int calls = 0; !parts_.empty(); ++calls) {

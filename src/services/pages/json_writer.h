@@ -20,7 +20,7 @@ class JsonWriter {
   JsonWriter& close(char bracket);
   JsonWriter& key(std::string_view name);
   JsonWriter& text(std::string_view value);
-  // Six digits are more than anybody reads; null for what is no number.
+  // Writes six significant digits, or null if the value isn't finite.
   JsonWriter& number(double value);
   JsonWriter& count(size_t value);
   JsonWriter& flag(bool value);
@@ -36,7 +36,7 @@ class JsonWriter {
   bool is_whole() const { return parts_.empty(); }
   size_t kept_bytes() const { return kept_bytes_ + out_.size(); }
 
-  // Removes a piece from the front, which is all of a whole text. It is empty if nothing is left.
+  // Removes and returns the next piece of output (all of it if is_whole()), or "" at the end.
   std::string take();
 
  private:

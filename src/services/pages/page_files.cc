@@ -88,7 +88,7 @@ void add_page_routes(HttpRouter& router, const std::string& base, std::span<cons
   if (const size_t mark = content.find(base_mark); mark != std::string::npos)
     content.replace(mark, base_mark.size(), base + "/");
   const auto shared = std::make_shared<const std::string>(std::move(content));
-  // Browsers say what they take. A program that doesn't gets what it always got from here.
+  // Browsers send an Accept header. Clients without one get 404, as in earlier releases.
   const auto show = [shared](const ServerRequest& request) {
     return ready(request.headers.get("Accept").empty() ? page_not_found() : document(*shared));
   };

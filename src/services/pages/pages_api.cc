@@ -28,7 +28,7 @@ constexpr size_t concerns_max = 8;
 constexpr size_t causes_max = 8;
 constexpr size_t list_items_max = 100;  // The limit for lists in a component's values.
 constexpr size_t nodes_max = 400;       // The most nodes that a readable graph can have.
-constexpr size_t side_nodes_max = 100;  // The most nodes before or after one component.
+constexpr size_t side_nodes_max = 100;  // Limits the nodes shown up- or downstream of a component.
 
 constexpr std::array parts = {std::pair{Part::in, std::string_view("in")},
                               std::pair{Part::out, std::string_view("out")},
@@ -91,7 +91,7 @@ std::array<SignalSum, signals_count> sum_signals(const ProgramState& state) {
     if (component.flows.empty()) continue;
     const bool is_first = component.info.role == Role::source;
     const bool is_last = component.info.role == Role::destination;
-    // Some sources count what they take in, some what they hand on.
+    // Some sources count their input, and others their output.
     std::array<bool, signals_count> counts_in{};
     for (const FlowRate& flow : component.flows)
       if (flow.part == Part::in) counts_in[static_cast<size_t>(flow.signal)] = true;
@@ -265,7 +265,7 @@ ServerResponse values_answer(const PagesApi& api, std::string_view id, const Sto
   return json_answer(json.close('}'), stop);
 }
 
-// One component as it is now, what is beside it, and its log.
+// Returns a component's current state, its neighbours in the graph, and its log.
 ServerResponse component_answer(const PagesApi& api, std::string_view id) {
   const auto state = api.watch.look();
   const auto found = std::ranges::find(state->components, id, &ComponentState::id);
@@ -309,8 +309,8 @@ void write_edge(JsonWriter& json, const FlowEdge& edge) {
   json.close('}').close('}');
 }
 
-// The graph of a module, with those opened in place (?open=a,b); a large one only around one
-// component.
+// Returns a module's graph, with the modules in ?open=a,b expanded. A large graph is cut down to
+// the surroundings of one component.
 ServerResponse graph_answer(const PagesApi& api, const ServerRequest& request) {
   std::set<std::string, std::less<>> modules = {
       query_parameter(request.query, "module").value_or("")};

@@ -19,7 +19,7 @@ struct ProgramSources {
   std::function<const ComponentDirectory*()> components;         // Null until components exist.
   std::function<const ComponentDirectory*()> remote_components;  // The components of remotecfg.
   RecentLog* log = nullptr;                                      // The log may be null.
-  const ScrapedTargets* targets = nullptr;                       // The targets may be null.
+  const ScrapedTargets* targets = nullptr;                       // This service may be null.
   const Cluster* cluster = nullptr;                              // Null without clustering.
 
   // Returns the directory that contains the component with this global id.

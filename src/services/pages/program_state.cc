@@ -66,7 +66,7 @@ bool is_stuck(const ComponentState& component) {
 // Tells whether rules have let nothing through in the last minutes.
 bool drops_everything(const ComponentState& component) {
   const double in = component.rate(Part::in);
-  // The rates are sums of floats, which don't come out exactly equal.
+  // The rates are sums of floats, so they aren't exactly equal.
   return in > 0 && component.rate(Part::left_out) >= in * (1 - 1e-6);
 }
 

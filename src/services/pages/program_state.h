@@ -27,10 +27,10 @@ struct ComponentState {
   std::string id;  // The component's global id.
   std::vector<FlowRate> flows;
   std::optional<LogLine> problem;  // The last warning or error it logged.
-  TargetCounts targets;            // The targets that it scrapes.
+  TargetCounts targets;            // The targets that the component scrapes.
   bool finds_nothing = false;      // The component looks for targets or files, but has none.
   Concern concern = Concern::none;
-  std::string why;  // One sentence about the concern.
+  std::string why;  // One sentence that explains `concern`.
 
   // Returns the items per second, summed over all signals.
   double rate(Part part) const;
@@ -38,7 +38,7 @@ struct ComponentState {
 
 struct ProgramState {
   WallTime time{};
-  std::vector<ComponentState> components;  // Sorted worst first, then by id.
+  std::vector<ComponentState> components;  // Most troubled first, then by id.
 
   size_t count(Concern concern) const;
 };
@@ -50,7 +50,7 @@ class ProgramWatch {
   // Keeps the history of what flows until asked to stop.
   Task<> run(StopToken stop);
 
-  // The present state, and what is scraped.
+  // These return the current state of the program, and of its scrape targets.
   std::shared_ptr<const ProgramState> look() { return state_.look(); }
   std::shared_ptr<const TargetsState> look_at_targets() { return targets_.look(); }
 

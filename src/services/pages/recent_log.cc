@@ -15,7 +15,7 @@ constexpr size_t lines_of_one_max = 50;
 constexpr size_t bytes_max = 512 << 10;
 constexpr size_t text_bytes_max = 2 << 10;
 
-// Reads a text in quotes, whose escapes are those of logfmt and JSON as far as our log has any.
+// Reads a quoted string, with those escapes of logfmt and JSON that our own log uses.
 std::string unquoted(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size() && text[i] != '"'; ++i) {

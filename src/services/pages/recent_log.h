@@ -16,7 +16,7 @@ namespace alloy::pages {
 struct LogLine {
   WallTime time{};
   LogLevel level = LogLevel::info;
-  std::string component;  // The global id; empty if no component logged the line.
+  std::string component;  // The component's global id; empty if no component logged the line.
   std::string text;       // The line as it was logged, but shortened.
 };
 
@@ -41,7 +41,7 @@ class RecentLog {
 
 // The value of a field of a line in logfmt or JSON; empty without it.
 std::string log_field(std::string_view line, std::string_view name);
-// The error that a line tells of; without one its message.
+// Returns the error field of a log line, or its message if it has none.
 std::string cause_in(std::string_view line);
 // Returns the line's message, followed by its error.
 std::string summary_of(std::string_view line);

@@ -13,7 +13,7 @@ RelabelTrace::RelabelTrace(const RelabelRules& rules, LabelNameRules names) : na
 }
 
 std::optional<size_t> RelabelTrace::dropped_by(LabelBuilder& labels) const {
-  // Rules that run as a set have this limit too, and also drop the labels if they exceed it.
+  // Relabelling in a pipeline has this limit too, and also drops the labels if they exceed it.
   constexpr size_t written_bytes_max = 256 << 20;
   size_t written_bytes = 0;
   for (size_t i = 0; i < rules_.size(); ++i) {

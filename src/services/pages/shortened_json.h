@@ -16,7 +16,8 @@ class ShortenedJson {
  public:
   ShortenedJson(LazyJson json, size_t items_max) : rest_(std::move(json)), items_max_(items_max) {}
 
-  // Returns nothing at the end. A piece never cuts a string, and is empty where all is left out.
+  // Returns the next piece of JSON, or nothing at the end. A piece never splits a string, and is
+  // empty if all of it was omitted.
   std::optional<std::string> take_piece();
 
  private:

@@ -16,11 +16,11 @@ inline constexpr std::string_view elsewhere = "elsewhere";
 struct ShownTarget {
   std::string component;
   std::string node;      // The scraping node; empty for this node.
-  ScrapedTarget target;  // For another node's target: local data only, health `elsewhere`.
+  ScrapedTarget target;  // For another node's target: only local data, and health `elsewhere`.
 };
 
 struct TargetsState {
-  std::vector<ShownTarget> targets;  // Down targets first, then unscraped; by address.
+  std::vector<ShownTarget> targets;  // Sorted: down first, then unscraped; then by address.
   // Counts the targets of a component by their state.
   std::map<std::string, std::map<std::string_view, size_t>, std::less<>> counts;
 };

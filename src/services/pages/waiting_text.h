@@ -1,5 +1,5 @@
-// Holds the body of a request until its turn is over. All bodies of the process share one limit,
-// because any number of clients may send slowly or wait.
+// Holds a request's body until the request has been handled. All bodies of the process share one
+// memory limit, because any number of clients may send slowly or wait.
 #pragma once
 
 #include <string>

@@ -25,7 +25,7 @@ constexpr int64_t bytes_between_samples = 512 << 10;
 constexpr size_t buffer_bytes_min = 32 << 10;
 constexpr uint8_t thinning = 16;
 constexpr int heap_frames_max = 48;
-// Two stack frames belong to take_sample() and operator new.
+// The top two stack frames belong to take_sample() and operator new.
 constexpr int frames_of_sampler = 2;
 constexpr size_t live_max = 1 << 17;
 
@@ -77,7 +77,7 @@ class Filter {
 constinit Filter filter;
 constinit std::atomic<uint64_t> allocated_bytes = 0;
 
-// The large blocks of a thread whose sizes have the same number of bits.
+// The sampling state for a thread's large allocations within one power of two in size.
 struct SizeClass {
   void* last_sample = nullptr;
   uint8_t weight = 1;  // The weight of the next sample.
@@ -201,7 +201,7 @@ namespace {
 
 void* operator new(size_t bytes) { return allocate_counted(bytes, 1); }
 
-// Arenas of std::pmr, such as that of a syntax tree, take their memory in this way.
+// std::pmr arenas, such as that of a syntax tree, allocate through this aligned overload.
 void* operator new(size_t bytes, std::align_val_t alignment) {
   return allocate_counted(bytes, static_cast<size_t>(alignment));
 }

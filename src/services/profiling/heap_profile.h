@@ -11,7 +11,7 @@ namespace alloy {
 
 // The profile in pprof's format, with the sampled sizes scaled up to what they stand for.
 std::string heap_profile();
-// Returns all bytes that operator new has given out. Each thread adds its share with a sample.
+// Returns the total bytes ever allocated by operator new. A thread adds its count at each sample.
 uint64_t bytes_ever_allocated();
 
 }  // namespace alloy

@@ -1,5 +1,5 @@
-// A profile of this process in pprof's format (profile.proto): stacks with values, the names of
-// their functions, and what of which file lies where in memory, so that tools can find the rest.
+// A profile of this process in pprof's format (profile.proto): stacks with values, function names,
+// and the memory mappings that let tools resolve the remaining addresses.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 namespace alloy {
 
 struct ProfileValueType {
-  std::string_view type;  // For example "cpu".
+  std::string_view type;  // The type of the samples, such as "cpu".
   std::string_view unit;  // For example "nanoseconds".
 };
 

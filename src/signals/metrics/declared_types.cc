@@ -46,7 +46,7 @@ FamilyType DeclaredTypes::type_of(std::string_view name) {
   // A family has either the name of its series, or that name without its suffix.
   for (const std::string_view family : {name, name.substr(0, name.rfind('_'))}) {
     FamilyType type = FamilyType::unknown;
-    // Beside another family of its name, a counter only has the series that ends in _total.
+    // If another family has the same name, a counter only owns the series that ends in _total.
     for (const Family& each : std::ranges::equal_range(families_, family, {}, &Family::name))
       if (is_of_family(name, family, each.type) &&
           (type == FamilyType::unknown || type == FamilyType::counter))

@@ -1,5 +1,5 @@
-// The types that the TYPE lines of one scrape declare. Few receivers ask for them, and only about
-// new series, so noting a type costs next to nothing and the first question does the work.
+// The metric types from the TYPE lines of one scrape. Few receivers need them, and only for new
+// series, so adding a type is nearly free and the first lookup does the work.
 #pragma once
 
 #include <string_view>

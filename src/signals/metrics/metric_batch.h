@@ -87,11 +87,10 @@ struct MetricBatch {
   // Identifies the sender, if its batches mostly have the same series in the same order. It is only
   // a hint: another sender may have the same address later.
   const void* source = nullptr;
-  // A target may repeat samples of long ago with each scrape. A server refuses what is much older
-  // than others of the batch, and with it the request it comes in; so writers leave out what is
-  // dated earlier than this.
+  // Writers drop samples older than this. A target may repeat old samples in each scrape, and a
+  // server refuses a whole request for one that is much older than the others.
   int64_t news_begin_ms = INT64_MIN;
-  // Who keeps samples also keeps this until they are durable or sent. Null if no source waits.
+  // A receiver that keeps samples keeps this until they are durable or sent. Null if nobody waits.
   DeliveryPointer delivery = nullptr;
 
   bool empty() const {

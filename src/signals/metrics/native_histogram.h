@@ -32,7 +32,7 @@ struct NativeHistogram {
   double count_float = 0, zero_count_float = 0;  // Used by float histograms.
   std::vector<BucketSpan> positive_spans, negative_spans;
   std::vector<int64_t> positive_deltas, negative_deltas;  // Used by integer histograms.
-  // Used by float histograms; absolute values.
+  // The bucket counts of float histograms, as absolute values rather than deltas.
   std::vector<double> positive_counts, negative_counts;
   std::vector<double> custom_bounds;  // Upper bounds without +Inf.
 

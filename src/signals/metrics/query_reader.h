@@ -19,9 +19,9 @@ struct QueryToken {
     word,   // A function, a keyword, a number or a duration.
     string,
     range,
-    label_list,  // Such as `by (job)`; only in PromQL.
+    label_list,  // A PromQL grouping such as `by (job)`.
     selector,
-    sign,  // Any other character.
+    sign,  // Any character that begins no other token.
   };
   struct Matcher {
     std::string_view written_name;
@@ -32,7 +32,7 @@ struct QueryToken {
 
   Kind kind = Kind::sign;
   std::string_view text = {};
-  std::string_view name = {};  // The metric in front of a selector, or the word in front of a list.
+  std::string_view name = {};  // The metric name before a selector, or the keyword before a list.
   std::vector<Matcher> matchers = {};
 };
 

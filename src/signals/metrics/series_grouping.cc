@@ -33,7 +33,7 @@ bool is_in_metric_name(char c) {
          c == ':' || c == '.';
 }
 
-// Tells whether a pattern may have a bar outside its parentheses.
+// Tells whether a regular expression may have a "|" outside of all parentheses.
 bool has_outer_bar(std::string_view pattern) {
   if (pattern.find_first_of("[\\") != std::string_view::npos) return true;
   int depth = 0;
@@ -46,7 +46,7 @@ bool has_outer_bar(std::string_view pattern) {
 
 bool names_up(const LogSelector::Matcher& matcher) {
   if (matcher.label != metric_name_label || !matcher.accepts("up")) return false;
-  // The name must stand in the pattern as a word.
+  // The pattern must contain "up" as a whole word.
   const std::string_view text = matcher.value;
   const auto is_edge = [&](size_t place) {
     return place >= text.size() || std::string_view("()|^$:.").contains(text[place]);

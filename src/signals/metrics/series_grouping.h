@@ -36,12 +36,12 @@ struct Grouping {
   std::optional<std::vector<std::string>> without;
 
   Result<> validate() const;
-  // A result always keeps its name, its bucket, its type and its unit.
+  // An aggregated series always keeps the labels for its name, bucket, type and unit.
   bool keeps(std::string_view label) const;
 };
 
-// Returns texts of which each value that the matcher accepts begins with one, or none if it can't
-// tell.
+// Returns prefixes such that every value that the matcher accepts has one of them. The result is
+// empty if they can't be determined.
 std::vector<std::string> beginnings_of(const LogSelector::Matcher& matcher);
 
 // Tells whether a series of unknown type is taken for a counter.

@@ -95,7 +95,7 @@ bool write_short_pair(uint32_t field, const KeyValue& pair, ByteWriter& out) {
   return true;
 }
 
-// About the size of the encoded value, for the room that its length takes.
+// Estimates the encoded size of a value, to reserve space for its length prefix.
 size_t size_expected(const AnyValue& value) {
   const bool is_text = value.is(AnyKind::text) || value.is(AnyKind::bytes);
   return is_text ? value.as_text().size() + 1 + protobuf::varint_size(value.as_text().size()) : 0;

@@ -93,7 +93,7 @@ struct KeyValue {
   AnyValue value;
 };
 
-// Keys are unique as a rule, but what came twice stays twice; the first one counts.
+// Keys should be unique. Duplicates are kept, and a lookup finds the first.
 class Attributes : public List<KeyValue> {
  public:
   const AnyValue* find(std::string_view key) const {

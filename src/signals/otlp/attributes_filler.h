@@ -8,7 +8,7 @@
 
 namespace alloy::otlp {
 
-// Nothing else may change the map meanwhile.
+// Fills a map of attributes, which nothing else may change while this object lives.
 class AttributesFiller {
  public:
   AttributesFiller(Attributes& into, Scratch& scratch) : into_(into), scratch_(scratch) {}

@@ -73,7 +73,7 @@ constexpr auto steps = [] {
 
 constexpr int depth_max = 3 * any_value_depth_max + 10;
 
-// A number, and the place behind it; null if the message ends before.
+// A decoded varint and the address after it, which is null if the message is truncated.
 struct Varint {
   const char* next;
   uint64_t value;
@@ -112,8 +112,8 @@ inline bool is_ascii_text(const char* at, size_t size) {
   return (all & 0x8080808080808080) == 0;
 }
 
-// Recognises the usual form of an attribute, which most of telemetry consists of: a short key, and
-// a short text, a small number or a double as its value. False says nothing.
+// Recognises the most common form of an attribute: a short key with a short text, a small number or
+// a double as its value. If it returns false, the attribute may still be valid.
 inline bool is_plain_attribute(const char* at, size_t size) {
   constexpr char key_tag = 0x0a;
   constexpr char value_tag = 0x12;
@@ -128,7 +128,7 @@ inline bool is_plain_attribute(const char* at, size_t size) {
     return content + byte(value + 3) == size && is_ascii_text(at, size);
   if (!is_ascii_text(at, value)) return false;
   if (type == 0x21) return value + 3 + sizeof(double) == size;
-  // The value may still be a boolean or an integer.
+  // The remaining fast cases are a boolean or an integer of one byte.
   return (type == 0x10 || type == 0x18) && content == size && byte(value + 3) < 0x80;
 }
 
@@ -215,7 +215,7 @@ Result<Tally> examine(Signal signal, std::string_view encoded) {
                     "take more than {} KiB",
                     point_buckets_max >> 10)));
   }
-  // Two bytes stand for an empty message, which takes far more once it is decoded.
+  // An empty message takes two bytes on the wire, but far more once it is decoded.
   RequestBudget budget(encoded.size());
   budget.add_items(tally.items);
   budget.add_bytes(tally.messages * RequestBudget::part_bytes * 2);

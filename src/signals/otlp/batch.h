@@ -21,7 +21,7 @@ enum class Signal : uint8_t { traces, metrics, logs };
 inline constexpr int signal_count = 3;
 inline constexpr std::array all_signals = {Signal::traces, Signal::metrics, Signal::logs};
 
-// "traces", "metrics", "logs".
+// Returns "traces", "metrics" or "logs".
 std::string_view name_of(Signal signal);
 // Returns the name of the items in metrics: "spans", "metric_points" or "log_records".
 std::string_view items_name_of(Signal signal);
@@ -50,8 +50,8 @@ struct Batch {
   std::string_view encoded;
   // Spans, data points or log records.
   size_t items = 0;
-  // A component that keeps the batch also keeps this until the batch is durable or sent. Null if no
-  // source waits for it.
+  // The acknowledgement. A component that keeps the batch holds it until the batch is durable or
+  // sent. It is null if no source waits for it.
   DeliveryPointer delivery;
   // Null if nothing is known about the client.
   std::shared_ptr<const ClientContext> client;

@@ -59,7 +59,7 @@ bool is_escaped_as_six(char c) {
   return is_control ? c != '\n' && c != '\r' && c != '\t' : c == '<' || c == '>' || c == '&';
 }
 
-// Returns the count of the item that has most. Parts of up to `small_bytes` aren't looked at.
+// Returns the most characters to escape in any one item. Skips parts of up to `small_bytes`.
 size_t most_escapes(field_table::Shape shape, std::string_view message, size_t small_bytes) {
   using namespace field_table;
   size_t own = 0;

@@ -1,4 +1,4 @@
-// Tells from the outline of a batch whether components can afford to look into it.
+// Estimates from a batch's structure whether it is too costly for components to process.
 #pragma once
 
 #include <cstddef>

@@ -20,7 +20,7 @@ class ByteWriter {
   ByteWriter(const ByteWriter&) = delete;
   ByteWriter& operator=(const ByteWriter&) = delete;
 
-  // Writers of lists stop once this is true, so the output is then incomplete and useless.
+  // Tells whether the size limit is exceeded. Lists then stop early, so the output is unusable.
   bool is_too_long() const { return size() > bytes_max_; }
 
   // Returns where so many bytes may be written; advance_to() says how many were.
@@ -48,8 +48,8 @@ class ByteWriter {
     char* const at = write_tag(room(tag_max + varint_max + bytes.size()), field, WireType::bytes);
     at_ = write(protobuf::write_varint(at, bytes.size()), bytes);
   }
-  // A message that write() appends. Room is left for a length as long as the one expected, so that
-  // nothing has to move as a rule.
+  // Writes a nested message, whose content write() appends. Space for the length prefix is reserved
+  // from `size_expected`, so the content rarely has to be moved.
   template <class Write>
   void message_field(uint32_t field, size_t size_expected, const Write& write) {
     const size_t length_size = protobuf::varint_size(size_expected);

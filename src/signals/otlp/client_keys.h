@@ -28,7 +28,7 @@ class ReadsClient {
   virtual ClientKeys client_keys() const = 0;
 };
 
-// Returns the keys that something uses; none if it is null or no ReadsClient.
+// Returns the client metadata keys that `user` reads; none unless it implements ReadsClient.
 template <class T>
 ClientKeys client_keys_of(const std::shared_ptr<T>& user) {
   const auto* const reader = dynamic_cast<const ReadsClient*>(user.get());
@@ -38,7 +38,7 @@ ClientKeys client_keys_of(const std::shared_ptr<T>& user) {
 // Returns what the keys select of a context, which may be null. Senders that can't be told apart by
 // these keys get equal bytes, and the bytes are empty if nothing is selected. They are stored.
 std::string encode_client(const ClientContext* client, const ClientKeys& keys);
-// Adds ClientContext::withheld_from to such bytes, for whoever passes the same items on later.
+// Appends ClientContext::withheld_from to an encoded client, for passing the items on later.
 std::string with_withheld(std::string encoded, const ClientContext* client);
 std::string_view without_withheld(std::string_view encoded);
 // Returns null for empty bytes.

@@ -1,4 +1,4 @@
-// Values of the configuration as values of telemetry.
+// Converts configuration values to OTLP attribute values.
 #pragma once
 
 #include "signals/otlp/any_value.h"

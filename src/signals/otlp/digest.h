@@ -1,4 +1,4 @@
-// Tells sets of attributes apart, and whatever is made of them, without keeping them.
+// Hashes that identify attribute sets, and data derived from them, without storing them.
 #pragma once
 
 #include <compare>
@@ -29,7 +29,7 @@ class Digest {
   uint64_t high_ = 0;
 };
 
-// For tables with digests as keys.
+// The hash function for tables whose keys are digests.
 struct DigestHash {
   using is_avalanching = void;  // Tells flat hash tables not to mix the hash again.
 

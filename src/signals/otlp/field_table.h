@@ -17,7 +17,7 @@ enum Shape : uint8_t {
   binary,
   packed_fixed64,
   packed_varint,
-  any_value,  // This and all later shapes are messages.
+  any_value,  // From here on, all field types are messages.
   key_value,
   array_value,
   map_value,

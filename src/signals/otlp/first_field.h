@@ -46,9 +46,9 @@ inline FoundField first_long_field(std::string_view fields) {
   return {.number = reader.field(), .content = end - reader.bytes().size(), .end = end};
 }
 
-// The field at `at`, which is before `end`. Telemetry consists of very many short ones.
+// Parses the field at `at`, which is before `end`. It is tuned for OTLP's many short fields.
 [[gnu::always_inline]] inline FoundField first_field(const char* at, const char* end) {
-  // Branches instead of a table: the processor guesses them, and is at the next field sooner.
+  // Branches beat a lookup table here, because the CPU predicts them.
   const auto tag = static_cast<unsigned char>(*at);
   if (tag >= 8 && tag < 0x80 && end - at >= 2) [[likely]] {
     const auto second = static_cast<unsigned char>(at[1]);
@@ -60,7 +60,7 @@ inline FoundField first_long_field(std::string_view fields) {
       return found(second + 2);
     if (type == WireType::fixed64 && end - at >= 9) return found(9);
     if (type == WireType::varint && second < 0x80) return found(2);
-    // Spans and resources have a length of two bytes.
+    // A fast path for a length of two bytes, which is usual for spans and resources.
     if (type == WireType::bytes && second >= 0x80 && end - at >= 3) {
       const auto third = static_cast<unsigned char>(at[2]);
       const ptrdiff_t size = 3 + (second & 0x7f) + (third << 7);
@@ -87,7 +87,7 @@ inline uint32_t status_code_in(std::string_view status, uint32_t before) {
 [[gnu::always_inline]] inline std::string_view key_of_attribute(std::string_view pair) {
   constexpr char key_tag = 1 << 3 | static_cast<char>(WireType::bytes);
   constexpr char value_tag = 2 << 3 | static_cast<char>(WireType::bytes);
-  constexpr size_t size_max = 0x7f;  // The largest size that takes one byte.
+  constexpr size_t size_max = 0x7f;  // The largest length that fits a one-byte varint.
   // Nearly always, the key comes first, and a short value is all that follows.
   const char* const at = pair.data();
   if (pair.size() >= 4 && pair.size() <= size_max && at[0] == key_tag) [[likely]] {

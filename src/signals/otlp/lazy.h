@@ -19,7 +19,7 @@ namespace alloy::otlp {
 
 class ByteWriter;
 
-// Functions that exist for each type in messages.h (message_codec.cc).
+// Encodes and decodes a message type of messages.h; the functions are defined in message_codec.cc.
 template <class T>
 struct Codec {
   static void decode(std::string_view encoded, Scratch& scratch, T& message);
@@ -35,7 +35,7 @@ class Lazy {
  public:
   // This constructor only serves lists that grow. Its result must not be read or edited.
   Lazy() = default;
-  // A field that is not there: it reads as an empty message, and edit() makes it.
+  // Represents an absent field: it reads as an empty message, and edit() creates it.
   explicit Lazy(Scratch& scratch) : scratch_(&scratch) {}
   Lazy(std::string_view encoded, Scratch& scratch)
       : encoded_(encoded.data()),

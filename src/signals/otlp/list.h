@@ -29,7 +29,7 @@ class List {
   const T& back() const { return data_[size_ - 1]; }
   std::span<const T> span() const { return {data_, size_}; }
 
-  // Inlined, so that the value is made in its place.
+  // Inlined, so that the value is constructed in place.
   [[gnu::always_inline]] T& push_back(Scratch& scratch, const T& value) {
     static_assert(std::is_trivially_destructible_v<T> && std::is_trivially_copyable_v<T>);
     if (size_ == capacity_) [[unlikely]]

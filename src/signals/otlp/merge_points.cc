@@ -25,7 +25,7 @@ bool is_at_least(const List<uint64_t>& counts, const List<uint64_t>& earlier) {
   return std::ranges::equal(counts, earlier, std::greater_equal());
 }
 
-// Joins 2^steps buckets each time.
+// Lowers the resolution by merging each 2^steps neighbouring buckets into one.
 ExponentialBuckets coarser(const ExponentialBuckets& buckets, int64_t steps_wanted,
                            Scratch& scratch) {
   if (steps_wanted <= 0 || buckets.bucket_counts.empty()) return buckets;

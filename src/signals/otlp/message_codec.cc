@@ -27,7 +27,7 @@ struct PrepareFields {
 struct PresentField {
   uint32_t number;
   bool is_bytes;
-  uint64_t value;  // Either this or `bytes` is set.
+  uint64_t value;  // Either `value` or `bytes` is set.
   std::string_view bytes;
 };
 
@@ -35,11 +35,11 @@ struct PresentField {
 struct Decoding {
   Scratch& scratch;
   std::string_view encoded;  // The whole message.
-  uint64_t joined = 0;       // Fields that were put together from several parts, a bit each.
+  uint64_t joined = 0;       // One bit per field that was merged from several parts.
 };
 
-// Takes a field if visit() has one with this number. The number is a constant, so the compiler
-// leaves out all others.
+// Decodes the field with the number `present`, if the message has one. The number is a constant, so
+// the compiler omits the code for all other fields.
 template <uint32_t present>
 struct DecodeField {
   const PresentField field;
@@ -103,8 +103,8 @@ struct DecodeField {
       into = Lazy<T>(field.bytes, decoding.scratch);
       return;
     }
-    // A message that comes in parts is all of them together (protobuf's "last one wins" by field).
-    // They are joined once: a sender may cut it into millions.
+    // Protobuf merges repeated occurrences of a message field, and later values win. They are
+    // joined only once, since a sender may split a message into millions.
     const uint64_t bit = uint64_t{1} << (number % 64);
     if ((decoding.joined & bit) != 0) return;
     decoding.joined |= bit;
@@ -343,7 +343,7 @@ PartialMessage<T>::PartialMessage(const UsedFields& used, Scratch& scratch)
 template <class T>
 void PartialMessage<T>::clear() {
   message_ = unchanged_;
-  // Usually only the attributes are in use.
+  // This is a shortcut for the usual case that only the attributes were decoded.
   if (used_.numbers() == 1U << attributes_number_) return content_.attributes.clear();
   Attributes attributes = content_.attributes;
   attributes.clear();
@@ -352,7 +352,7 @@ void PartialMessage<T>::clear() {
   T::visit(content_, Only<PrepareFields>{{scratch_}});
 }
 
-// Marks where new fields with these numbers would go, since no more of them follow.
+// Records `at` as the insertion point for new fields with these numbers, as none follow it.
 template <class T>
 void PartialMessage<T>::end_fields(uint32_t numbers, const char* at) {
   for (; numbers != 0; numbers &= numbers - 1) {
@@ -384,7 +384,8 @@ bool PartialMessage<T>::read(std::string_view encoded) {
       decode_any_field(present_field(begin, field), decoding, content_, all_field_numbers);
     } else if (used_.has_attribute(key_of_attribute(field.bytes()))) {
       KeyValue& pair = content_.attributes.push_back(scratch_, {});
-      new (&pair) KeyValue(decode_key_value(field.bytes(), scratch_));  // Constructed in place.
+      // Built in place to avoid a copy.
+      new (&pair) KeyValue(decode_key_value(field.bytes(), scratch_));
       // encode() identifies attributes by their key's address, so a missing key is given one.
       if (pair.key.empty()) pair.key = {begin, 0};
     } else {
@@ -404,7 +405,7 @@ std::string_view PartialMessage<T>::encode() {
   for (const Place& place : places_) size -= static_cast<size_t>(place.end - place.begin);
   char* const whole = scratch_.allocate_text(size);
   char* at = whole;
-  const char* rest = encoded_.data();  // Earlier bytes have been copied or replaced.
+  const char* rest = encoded_.data();  // The input before this is already processed.
   const KeyValue* attribute = content_.attributes.begin();
   const char* const fields_end = fields_.data() + fields_.size();
   const char* field_begin = fields_.data();

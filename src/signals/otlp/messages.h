@@ -167,7 +167,7 @@ struct LogRecord {
   }
 };
 
-// A number that is either whole or not; nothing if it was never set.
+// An integer or a floating-point number, or neither if it was never set.
 struct NumberValue {
   enum class Kind : uint8_t { none, real, integer };
   Kind kind = Kind::none;
@@ -347,11 +347,11 @@ struct SummaryDataPoint {
 
 enum class Temporality : uint32_t { unspecified = 0, delta = 1, cumulative = 2 };
 
-// Data points of one kind and how they relate; a gauge, sum, histogram or summary by its point.
+// A metric's data points. `Point` makes it a gauge, sum, histogram or summary.
 template <class Point>
 struct MetricData {
   Messages<Point> points;
-  Temporality temporality = Temporality::unspecified;  // Not in gauges and summaries.
+  Temporality temporality = Temporality::unspecified;  // Gauges and summaries lack this field.
   bool is_monotonic = false;                           // Only sums have this field.
   std::string_view unknown;
 

@@ -18,8 +18,8 @@ class PartialMessage {
   // `used` and `scratch` must outlive this object.
   PartialMessage(const UsedFields& used, Scratch& scratch);
 
-  // Takes another message, which was checked, in the place of the last one. False if its fields
-  // aren't in the order of their numbers, as programs write them: then it has to be decoded whole.
+  // Loads another, already validated message. Returns false if its fields aren't in the usual
+  // ascending order; it then has to be decoded whole.
   bool read(std::string_view encoded);
   // The fields that are not in use look as if they weren't there.
   const Lazy<T>& message() const { return message_; }
@@ -45,7 +45,7 @@ class PartialMessage {
   T& content_;
   Lazy<T> message_;
   std::string_view encoded_;
-  std::vector<Place> places_;  // Sorted by position in the encoded message.
+  std::vector<Place> places_;  // The used fields, in the order of the encoded message.
   std::string fields_;         // The current encoding of the fields in use.
 };
 

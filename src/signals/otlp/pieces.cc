@@ -20,7 +20,7 @@ class Splitter {
   Splitter(PieceLimits limits, const RequestBudget& budget, const std::function<bool(Part)>& take)
       : limits_(limits), items_max_(limits.first_items), budget_(budget), take_(take) {}
 
-  // `number` is the field's in the message around it; the outermost has none.
+  // `number` is the message's field number in its parent; the outermost message has none.
   void add(Shape shape, std::string_view message, uint32_t number = 0) {
     open_.push_back({number, {}, {}});
     const size_t level = open_.size() - 1;
@@ -33,7 +33,7 @@ class Splitter {
       const Shape field = shape_of(shape, reader.field());
       if (!is_or_has_items(field)) continue;
       if (is_item(field)) {
-        // Each part repeats its resource. Beyond the budget, the rest stays together.
+        // Each part repeats its resource, so splitting stops once the budget is used up.
         if (is_full() && repeated_bytes_ < limits_.repeated_bytes && !budget_.is_exceeded())
           finish();
         open_[level].parts += reader.whole_field();
@@ -74,7 +74,7 @@ class Splitter {
     }
     return own_bytes >= limits_.bytes && own_bytes >= 3 * repeated_bytes;
   }
-  // Moves what the deepest open level has into the one above.
+  // Wraps the bytes of the deepest unfinished message as a field of its parent message.
   void fold(size_t level) {
     Level& from = open_[level];
     if (from.parts.empty()) return;
@@ -85,7 +85,7 @@ class Splitter {
     if (into.size() >= from.parts.size()) {
       into += std::exchange(from.parts, {});
     } else {
-      // A large piece is in memory only once, and not once for each level.
+      // Moving the buffer keeps a large piece in memory once, and not once per nesting level.
       from.parts.insert(0, into);
       into = std::exchange(from.parts, {});
     }

@@ -14,10 +14,10 @@ namespace alloy::otlp {
 struct PieceLimits {
   size_t first_items = SIZE_MAX;
   size_t items = SIZE_MAX;
-  // A piece ends with the item that reaches this size, but not while the resource and scope that it
-  // repeats would be much of it.
+  // A piece ends with the item that reaches this size, unless its repeated resource and scope would
+  // make up much of it.
   size_t bytes = SIZE_MAX;
-  // Once the pieces have repeated this much, the rest stays together.
+  // Cutting stops once the pieces have repeated this many bytes of resources and scopes.
   size_t repeated_bytes = SIZE_MAX;
 };
 

@@ -26,7 +26,7 @@ bool visit_data(const Metric& metric, const Visit& visit) {
   return true;
 }
 
-// Gives access to the data of the same kind in another metric: `data` is a member of `from`.
+// Returns the member of `into` that corresponds to `data`, which is a member of `from`.
 template <class Data>
 Lazy<Data>& same_data_of(Metric& into, const Metric& from, const Lazy<Data>& data) {
   if constexpr (std::is_same_v<Data, Gauge>) {
@@ -46,7 +46,7 @@ inline uint32_t count_points(const Metric& metric) {
   return count;
 }
 
-// The numbers are those of OTTL.
+// The enumerators have the same values as the metric types in OTTL.
 enum class MetricType : uint8_t { none, gauge, sum, histogram, exponential_histogram, summary };
 
 inline MetricType type_of(const Metric& metric) {
@@ -57,7 +57,7 @@ inline MetricType type_of(const Metric& metric) {
   return metric.summary.exists() ? MetricType::summary : MetricType::none;
 }
 
-// Gauges and summaries have none, even if a sender has written the field that sums have.
+// Gauges and summaries have no temporality, even if a sender has written the field that sums have.
 inline Temporality temporality_of(const Metric& metric) {
   Temporality found = Temporality::unspecified;
   if (metric.gauge.exists()) return found;
@@ -88,7 +88,7 @@ class AnyPoint {
                                                                       : Kind::exponential;
     return kind_ == kind ? static_cast<const Lazy<Point>*>(point_) : nullptr;
   }
-  // Calls `visit(point)` with the Lazy of its type; there must be one.
+  // Calls `visit(point)` with the data point as a Lazy of its actual type. A point must be set.
   template <class Visit>
   auto visit(const Visit& visit) const {
     if (const auto* point = as<NumberDataPoint>()) return visit(*point);

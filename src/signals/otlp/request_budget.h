@@ -19,24 +19,24 @@ namespace alloy::otlp {
 
 class RequestBudget {
  public:
-  // Every request may become this much.
+  // Every request may expand to these limits, however small it is.
   static constexpr size_t items_base = 500'000;
   static constexpr size_t bytes_base = size_t{128} << 20;
   static constexpr size_t memory_base_min = size_t{32} << 20;
-  // A large request may become more, in proportion. Real items are never smaller than this, and
-  // real requests don't grow more than this, so they aren't refused for their size alone.
+  // The limits grow with the request's size. Real items aren't smaller, and real requests don't
+  // expand more, than these values, so they aren't refused for their size alone.
   static constexpr size_t item_bytes_min = 32;
   static constexpr size_t growth_max = 8;
   // The memory of an empty attribute, event or other part of an item.
   static constexpr size_t part_bytes = 32;
 
-  // Fits later budgets to the limit of the process; 0 means none. It isn't passed to each of them,
-  // so that no parser or processor can leave it out.
+  // Sets the process's memory limit (0: none) for all later budgets. It is global so that no parser
+  // or processor can leave it out.
   static void set_memory_limit(uint64_t bytes);
   static uint64_t memory_limit();
   static size_t memory_base();
-  // Returns what work may take besides its base: `growth` times the size of its input, as far as
-  // the memory limit allows. Whoever can should offer a larger input in parts.
+  // Returns the memory that work may use on top of memory_base(): `growth` times the input's size,
+  // as far as the memory limit allows. Callers should split larger inputs if they can.
   static size_t memory_for_size(size_t input_bytes, size_t growth);
 
   // `request_bytes` is the size of the request without compression.
@@ -61,7 +61,7 @@ class RequestBudget {
     memory_ += std::min(bytes, memory_max_ + 1);
     return add_bytes(bytes);
   }
-  // Charges a part of an item, whose text of this size is written once more.
+  // Charges for one more copy of an item's part, whose text has this size.
   bool add_repeated(size_t text_bytes) { return add_bytes(part_bytes) && add_bytes(text_bytes); }
 
   bool is_exceeded() const {

@@ -40,10 +40,10 @@ uint32_t field_number(Member T::* member) {
   return search.found;
 }
 
-// At first, nothing is used.
+// A set of the OTLP fields that are in use. It starts empty.
 class UsedFields {
  public:
-  // For example add(&Span::name).
+  // Marks a field as used, for example add(&Span::name).
   template <class T, class Member>
   void add(Member T::* member) {
     numbers_ |= uint32_t{1} << field_number(member);
@@ -57,7 +57,7 @@ class UsedFields {
     key_sizes_ |= size_bit(key);
   }
 
-  // A bit for the number of each field.
+  // Returns a bit mask of the used fields, indexed by field number.
   uint32_t numbers() const { return numbers_; }
   // Tells whether the attribute with this key is used. Most other keys are ruled out by length.
   bool has_attribute(std::string_view key) const {
@@ -71,7 +71,7 @@ class UsedFields {
   uint32_t numbers_ = 0;
   bool has_all_attributes_ = false;
   std::vector<std::string> keys_;
-  uint64_t key_sizes_ = 0;  // A bit for the size of each key.
+  uint64_t key_sizes_ = 0;  // A bit mask of the lengths of `keys_`.
 };
 
 }  // namespace alloy::otlp

@@ -19,7 +19,7 @@ inline bool has_at_most_levels(const AnyValue& value, size_t levels) {
                                 : std::ranges::all_of(value.as_array(), fits);
 }
 
-// Fails if the value would be too deep below so many keys to be decoded again.
+// Fails if the value, nested under `keys` keys, would be too deep to be decoded again.
 inline Result<> check_depth(const AnyValue& value, size_t keys) {
   constexpr size_t depth_max = any_value_depth_max;
   if (keys <= depth_max && has_at_most_levels(value, depth_max - keys)) return {};

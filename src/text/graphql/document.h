@@ -41,7 +41,7 @@ struct Literal {
   Kind kind = Kind::null;
   Place place;
   std::string raw;                // The value of a text, or the name of a variable.
-  std::vector<Argument> members;  // Elements of lists, without names.
+  std::vector<Argument> members;  // The members of an object, or a list's unnamed elements.
 
   // Returns the value as messages show it: "x", 5, $id, [1,2], {a:1}.
   std::string text() const;
@@ -63,11 +63,11 @@ struct Directive {
 
 // A type as written in a request, such as "[ID!]!".
 struct TypeReference {
-  std::string name;  // Empty for a list.
+  std::string name;  // The type's name; empty for a list type.
   std::shared_ptr<const TypeReference> element = nullptr;
   bool is_required = false;
 
-  // The name inside all lists.
+  // Returns the type's name without list wrappers, such as "Int" for [[Int]].
   const std::string& innermost() const { return element ? element->innermost() : name; }
   std::string text() const;
 };

@@ -58,7 +58,7 @@ class Parser {
     return items;
   }
 
-  // Counts how deep it is; what is too deep is an error.
+  // Tracks the parser's nesting depth, and reports an error beyond the limit.
   class Level {
    public:
     explicit Level(Parser& parser) : parser_(parser) {
@@ -80,7 +80,7 @@ class Parser {
   size_t selection_count_ = 0;
 };
 
-// Gives the token that it leaves behind.
+// Moves to the next token, and returns the previous one.
 Token Parser::advance() {
   Token last = std::move(token_);
   token_ = error_ ? Token() : reader_.next();

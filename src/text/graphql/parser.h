@@ -13,8 +13,8 @@ inline constexpr size_t document_bytes_max = 256 << 10;
 inline constexpr size_t selections_max = 5000;
 inline constexpr size_t nesting_max = 64;
 
-// The first error ends it. Messages are those of Grafana Alloy's parser, except that what is no
-// token at all is said to be so with its reason.
+// Parsing stops at the first error. Messages match Grafana Alloy's, except that an invalid token is
+// reported as such, with the reason.
 std::expected<Document, QueryError> parse_document(std::string_view text);
 
 // A type as it stands behind a variable: "[ID!]!".

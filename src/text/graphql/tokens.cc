@@ -197,7 +197,7 @@ bool TokenReader::read_escape(std::string& out, std::string& why) {
   return true;
 }
 
-// The place of a text is that of its first character, as Grafana Alloy has it.
+// As in Grafana Alloy, a string's position is that of its first character after the quote.
 Token TokenReader::read_text() {
   advance(1);
   Token token{.kind = Token::Kind::text, .place = place()};

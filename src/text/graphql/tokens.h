@@ -11,7 +11,7 @@ namespace alloy::graphql {
 struct Token {
   enum class Kind : unsigned char { end, mark, name, integer, number, text, block_text, broken };
   Kind kind = Kind::end;
-  // The characters of a mark, the value of a text, or the error of an invalid token.
+  // The punctuator's characters, the string's value, or the error of an invalid token.
   std::string value;
   Place place;
 

@@ -37,7 +37,7 @@ bool Evaluator::charge(size_t bytes) {
   constexpr size_t growth_max = 16;
   charged_ += bytes;
   const size_t taken = charged_ + scratch_.bytes() - scratch_before_;
-  // Few searches get this far, so only they measure the document.
+  // Few searches exceed the base limit, so the document's size is only measured then.
   if (taken > bytes_max_ && bytes_max_ == base_bytes) {
     Evaluator measure(root_, scratch_);
     measure.bytes_max_ = SIZE_MAX;
@@ -47,7 +47,7 @@ bool Evaluator::charge(size_t bytes) {
   return taken <= bytes_max_ || fail("the expression makes and reads too much");
 }
 
-// Values share their parts, which count each time that they occur.
+// Charges the budget for a value. Shared parts are charged each time that they occur.
 bool Evaluator::charge(const JsonValue& read, int level) {
   // A document has 5,000 levels at most, but each step of a pipe can add hundreds.
   constexpr int levels_max = 6000;

@@ -30,8 +30,8 @@ class Evaluator {
     return false;
   }
 
-  // These fail once a search has made and read too much, and from then on. Call them before the
-  // work.
+  // These charge the work budget, and keep failing once a search has exceeded it. Call them before
+  // the work.
   bool charge(size_t bytes);
   bool charge(const JsonValue& read, int level = 0);
 

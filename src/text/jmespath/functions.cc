@@ -20,7 +20,7 @@ bool is_array_of(const JsonValue& value, JsonKind kind) {
          });
 }
 
-// One letter a type: what signatures are written in.
+// Tells whether the argument has the type, given as its letter in a function signature.
 bool is_of(char type, const Argument& argument) {
   if (type == '&') return argument.expression != nullptr;
   if (argument.expression != nullptr) return type == '*';
@@ -94,7 +94,7 @@ bool extreme(Arguments in, Evaluator&, JsonValue& out) {
   return true;
 }
 
-// The keys that an expression gives elements: all numbers or all texts.
+// Evaluates the sort key of each element. The keys must be all numbers or all strings.
 bool keys_by(const Node& expression, std::span<const JsonValue> elements, Evaluator& evaluator,
              std::vector<JsonValue>& keys) {
   for (const JsonValue& element : elements) {
@@ -130,7 +130,7 @@ bool extreme_by(Arguments in, Evaluator& evaluator, JsonValue& out) {
 
 bool sort(Arguments in, Evaluator& evaluator, JsonValue& out) {
   std::vector<JsonValue> elements(in[0].value.as_array().begin(), in[0].value.as_array().end());
-  std::ranges::sort(elements, is_less);  // Equal elements are indistinguishable.
+  std::ranges::sort(elements, is_less);  // Stability doesn't matter: equal elements are identical.
   out = evaluator.keep_array(elements);
   return true;
 }

@@ -1,4 +1,4 @@
-// Names with hyphens in a path, which JMESPath wants quoted and users don't quote.
+// Handles names with hyphens, which JMESPath requires to be quoted but users often don't quote.
 #include <algorithm>
 
 #include "text/jmespath/jmespath.h"

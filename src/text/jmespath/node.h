@@ -19,7 +19,7 @@ enum class NodeKind : unsigned char {
   index,             // An array element: [number]
   slice,             // An array slice: [a:b:c]
   sub,               // Evaluates the right child on the left child's result.
-  pipe,              // Like `sub`, but also if the left result is null.
+  pipe,              // A pipe: evaluates the right child on the left's result, even null.
   projection,        // Evaluates the right child on each element of the left.
   value_projection,  // Evaluates the right child on each member value of the left.
   filter,            // A projection whose third child is the condition.
@@ -27,7 +27,7 @@ enum class NodeKind : unsigned char {
   or_,
   and_,
   not_,
-  compare,     // The comparison is in `operation`.
+  compare,     // Compares two operands by `operation`.
   arithmetic,  // Applies `operation` to one or two operands.
   list,        // A multi-select list: [a, b]
   hash,        // A multi-select hash {name: a}, with the keys in `names`.

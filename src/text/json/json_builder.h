@@ -54,7 +54,7 @@ class JsonObject {
     append_json_string(raw(name, "").members_, value);
     return *this;
   }
-  // An empty text is left out.
+  // Adds a string member, unless the value is empty.
   JsonObject& optional_text(std::string_view name, std::string_view value) {
     return value.empty() ? *this : text(name, value);
   }

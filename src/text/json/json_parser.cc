@@ -268,7 +268,7 @@ bool JsonParser::value(JsonValue& into) {
   }
 }
 
-// The members of an object; at its brace. `each` reads the value behind a name.
+// Parses an object, starting at its "{". `each` reads the value after each member's name.
 template <class Each>
 bool JsonParser::members(Each each) {
   ++next_;

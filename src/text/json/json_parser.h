@@ -21,8 +21,8 @@ std::optional<JsonValue> parse_first_json(std::string_view text, Scratch& scratc
 // The paths of the requested members. The rest is only checked.
 class JsonSelection {
  public:
-  // False if the path goes through one that was added before, or the other way round: then a
-  // selection can't do it.
+  // Adds a path. Returns false if it is a prefix of an earlier path, or the other way round, which
+  // a selection doesn't support.
   bool add(std::span<const std::string> path);
   // Fills in the value of each path (in the order they were added), null where it is missing. False
   // if the text is malformed or neither an object nor null.
@@ -33,7 +33,7 @@ class JsonSelection {
   friend class JsonParser;
   struct Node {
     std::string name;
-    int index = -1;  // -1 if only values inside this one are wanted.
+    int index = -1;  // -1 if only nested values are wanted.
     std::vector<Node> children;
   };
 

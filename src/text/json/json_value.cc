@@ -121,7 +121,7 @@ void append_number(double value, std::string& out, JsonDialect dialect) {
 void append_indented(const JsonValue& value, std::string& out, const JsonWriteOptions& options,
                      int depth) {
   const auto new_line = [&](int level) {
-    // The blanks of a deep value would take a thousand times its size.
+    // Indenting a deeply nested value could make it a thousand times larger.
     constexpr size_t indented_bytes_max = 16 << 20;
     if (options.indent.empty() || (level > 8 && out.size() > indented_bytes_max)) return;
     out += '\n';

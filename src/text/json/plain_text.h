@@ -1,4 +1,4 @@
-// Finds the end of the part of a JSON string that stands for itself, 16 bytes at a time.
+// Finds, 16 bytes at a time, where the part of a JSON string that needs no escaping ends.
 #pragma once
 
 #ifdef __SSE2__

@@ -1,5 +1,5 @@
-// Reads JSON (RFC 8259) strictly and names each error in the words of the real program. What is
-// made of it is up to a Maker:
+// Reads JSON (RFC 8259) strictly, with Grafana Alloy's error messages. A Maker builds the parsed
+// values:
 //
 //   struct Maker {
 //     using Value = ...;   // Value{} is null.
@@ -41,7 +41,7 @@ inline constexpr size_t fraction_digits_max = 17;  // json_path gives longer fra
 struct Expected {
   std::string_view where;
   std::string_view json_path = "unexpected character";
-  bool is_in_word = false;  // A word or a number: the end of the text ends it like a blank.
+  bool is_in_word = false;  // Inside a word or number, the end of the text acts like a blank.
 };
 
 inline constexpr Expected value_start = {"looking for beginning of value"};
@@ -84,7 +84,7 @@ class StrictJsonParser {
   }
 
  private:
-  // The error for the character here.
+  // Returns the error for an unexpected character at the current position.
   std::unexpected<Error> unexpected(const json_errors::Expected& expected) const {
     const bool is_end = at_ >= text_.size();
     if (dialect_ == JsonReader::json_path) {

@@ -61,20 +61,20 @@ uint64_t search_bytes(const re2::RE2& pattern, size_t text_bytes) {
   return copies * groups * 2 * sizeof(char*);
 }
 
-// Counts the live programs that may fill their caches.
+// Counts the live RE2 programs that may fill their DFA caches.
 constinit std::atomic<uint64_t> filling_programs = 0;
 
-// RE2 fills the room that a program leaves with a cache, and never gives that back. A short pattern
-// such as \d.{0,40}x fills any room, and is several times slower in a small one. So the room
-// follows the memory limit, and the size of a large pattern. The more such programs there are
-// already, which `rivals` says, the less the next one gets.
+// RE2 fills the unused part of its memory allowance with a cache that it never frees. Even a short
+// pattern such as \d.{0,40}x fills any allowance, and is several times slower with a small one. So
+// the allowance grows with the memory limit and with a large pattern's size, and shrinks with the
+// number of such programs, `rivals`.
 std::unique_ptr<const re2::RE2> make_program(const std::string& source, uint64_t bytes_max,
                                              uint64_t rivals) {
   constexpr uint64_t cache_bytes_max = 32 << 20;
   constexpr uint64_t room_min = 256 << 10;
   constexpr uint64_t crowded_room_min = 16 << 10;
   constexpr uint64_t room_per_source_byte = 2048;
-  constexpr uint64_t room_per_instruction = 512;  // With less per instruction, RE2 uses no cache.
+  constexpr uint64_t room_per_instruction = 512;  // With less memory, RE2 uses no cache.
   constexpr uint64_t few_rivals = 8;
   const auto shrunk = [&](uint64_t bytes) {
     return std::max(bytes * few_rivals / std::max(rivals, few_rivals), crowded_room_min);

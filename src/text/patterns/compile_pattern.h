@@ -47,7 +47,7 @@ class KeptPatterns {
   KeptPatterns(const KeptPatterns&) = delete;
   KeptPatterns& operator=(const KeptPatterns&) = delete;
 
-  using Key = std::pair<std::string, int64_t>;  // The source and the memory limit.
+  using Key = std::pair<std::string, int64_t>;  // The pattern's text and its memory limit.
   // Returns null if the thread hasn't kept the pattern.
   static std::shared_ptr<const re2::RE2> find(const Key& key);
   static void keep(Key key, std::shared_ptr<const re2::RE2> pattern, uint64_t bytes);
@@ -75,9 +75,9 @@ uint64_t search_steps_max(const re2::RE2& pattern, size_t text_bytes);
 // Tells whether the worst case takes more than about a tenth of a second.
 bool may_search_long(const re2::RE2& pattern, size_t text_bytes);
 
-// Tells whether the worst case fits, since a search can't be interrupted, and whether time is left.
+// Tells whether time is left and the worst case fits the budget: a search can't be interrupted.
 bool allows_search(EvaluationBudget& budget, const re2::RE2& pattern, size_t text_bytes);
-// Asks the budget of the thread, if there is one. A search that is refused finds nothing.
+// Tells whether the thread's budget, if any, allows a search. A refused search finds nothing.
 inline bool may_search(const re2::RE2& pattern, size_t text_bytes) {
   EvaluationBudget* const budget = ThreadBudget::current();
   return budget == nullptr || allows_search(*budget, pattern, text_bytes);

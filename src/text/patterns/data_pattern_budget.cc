@@ -72,7 +72,7 @@ Result<std::shared_ptr<const re2::RE2>> DataPatternBudget::compile(const std::st
                                                                    int64_t bytes_max) {
   if (current_ == nullptr || ThreadBudget::current() != &current_->budget_)
     return compile_pattern(source, bytes_max);
-  // Callers that have their own word for a bad pattern learn the reason from check().
+  // Callers that write their own error for a bad pattern learn the real reason from check().
   const auto refuse = [] {
     current_->budget_.require_steps(limits_of_use.steps + 1);
     return too_costly();

@@ -30,7 +30,7 @@ class DataPatternBudget {
   static Result<std::shared_ptr<const re2::RE2>> compile(const std::string& source,
                                                          int64_t bytes_max);
 
-  // Spends the budget if the searches so far have taken far longer than their texts explain.
+  // Exhausts the budget if the searches so far took far too long for the size of their texts.
   // `new_bytes` is 0 for a further search in the same text.
   static void before_search(size_t new_bytes) {
     if (current_ != nullptr) current_->check_search_time(new_bytes);

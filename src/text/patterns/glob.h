@@ -26,7 +26,7 @@ using FolderHandler = std::function<void(const std::string& folder)>;
 
 class Glob {
  public:
-  // Error: "syntax error in pattern".
+  // Parses a pattern, or fails with "syntax error in pattern".
   static Result<Glob> parse(std::string_view pattern);
 
   bool matches(std::string_view path) const;
@@ -56,7 +56,7 @@ struct FileQuery {
   // The maximum time since the last change; zero means no limit.
   Duration ignore_older_than = Duration::zero();
   PathFilter is_off_limits = {};
-  UnreadableHandler on_unreadable = {};  // Not called for excluded paths.
+  UnreadableHandler on_unreadable = {};  // Reports unreadable paths, unless excluded.
   FolderHandler on_folder = {};
   std::function<void(const std::string& path, int64_t size)> on_too_old = {};
 };

@@ -71,7 +71,7 @@ Result<> check_part(std::string_view pattern) {
 }
 
 bool matches_part(std::string_view pattern, std::string_view name) {
-  // The last star continues here if it has to match one more character.
+  // Where matching resumes if the last `*` has to consume one more character.
   std::optional<std::string_view> star;
   std::string_view rest;
   while (true) {

@@ -1,4 +1,4 @@
-// Takes patterns apart, and lines with them.
+// Parses line patterns, and splits lines according to them.
 #include "text/patterns/line_pattern.h"
 
 #include <algorithm>

@@ -10,7 +10,7 @@
 namespace alloy {
 namespace {
 
-// A shorter text can't take long.
+// Matching a shorter text can't take long, so it isn't timed.
 constexpr size_t paced_bytes_min = 4096;
 constexpr size_t lookahead_bytes_min = 256;
 constexpr Duration time_per_series = 10ms;

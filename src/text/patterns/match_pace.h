@@ -9,8 +9,8 @@
 
 namespace alloy {
 
-// Finds the first match at or behind `start`. A search from 0 begins a series on this thread. If
-// the series takes much longer than its progress explains, the rest of it looks ahead less far.
+// Finds the first match at or after `start`. A search from 0 begins a scan of the text on this
+// thread. If the scan is too slow for its progress, its remaining searches look less far ahead.
 // Refusing the text instead would lose it, or pass on what should have been masked.
 bool find_next_match(const RE2& pattern, std::string_view text, size_t start,
                      std::span<re2::StringPiece> groups);

@@ -81,7 +81,7 @@ uint64_t flattening_steps(std::string_view source) {
     }
     before = c;
   }
-  // An alternative is optional if it begins another one, as few in a list of names do.
+  // An alternative that is a prefix of another one counts as optional; in lists of names, few are.
   optional = std::min(optional + alternatives / 4, optional_parts_max);
   return optional * std::min(optional * copies_of_group, optional_parts_max) / pairs_per_step;
 }

@@ -25,7 +25,7 @@ PatternsInUse& expressions_in_use() {
   return all;
 }
 
-// The number that a group's name spells; -1 if it is a name.
+// Parses a capture group's name as a number. Returns -1 if it isn't one.
 int group_number(std::string_view name) {
   if (name.size() > 1 && name.front() == '0') return -1;
   if (name.size() > 8) return -1;

@@ -25,7 +25,7 @@ class Template {
   Template() = default;
   Template(std::string_view text, const re2::RE2& expression);
 
-  // Appends the text with the groups of a match filled in.
+  // Appends the replacement template, with the capture groups of a match filled in.
   void expand(std::span<const std::string_view> groups, std::string& out) const;
   // Tells whether the replacement refers to no group.
   bool is_constant() const { return group_max_ < 0; }

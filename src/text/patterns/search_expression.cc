@@ -1,4 +1,4 @@
-// RE2 with the syntax, the ways and the error texts of Go's regexp.
+// Wraps RE2 with the syntax, behaviour and error texts of Go's regexp.
 #include "text/patterns/search_expression.h"
 
 #include <algorithm>
@@ -156,8 +156,8 @@ bool SearchExpression::search(std::string_view text, std::span<std::string_view>
 
 bool SearchExpression::search_valid(std::string_view text, size_t start,
                                     std::span<std::string_view> groups) const {
-  // After the first search, `groups` has the match before. If that reaches to the end of the text,
-  // only an empty one could follow, which doesn't count.
+  // After the first search, `groups` holds the previous match. If it ends at the end of the text,
+  // only an empty match could follow, and that doesn't count.
   if (start > 0 && groups[0].data() + groups[0].size() == text.data() + text.size()) return false;
   DataPatternBudget::before_search(start == 0 ? text.size() : 0);
   if (!may_search(*expression_, text.size() - start)) return false;

@@ -6,8 +6,8 @@
 
 namespace alloy::go_template {
 
-// Executions with an allowance share it, and can only call functions that compute with nothing but
-// their arguments, the time and chance.
+// A work limit that template executions share. Under it, they can only call functions that use
+// nothing but their arguments, the time and random numbers.
 struct Allowance {
   size_t steps = 0;     // A step is one operation, or 256 bytes that are read or written.
   std::string refusal;  // Says why an execution was ended, if one was.

@@ -106,8 +106,8 @@ bool is_symbol(char32_t c) {
   return c < 0x80 && std::string_view("$+<=>^`|~").contains(static_cast<char>(c));
 }
 
-// Puts a connector between words: where a capital follows a small letter, before the last of
-// several capitals that begins a word, and before numbers, which take small letters with them.
+// Inserts `connector` between words: where a capital follows a small letter, before the last of
+// several capitals that begins a word, and before numbers, which keep the small letters after them.
 template <char connector>
 bool divide(Arguments in, Value& out, Failure&) {
   const auto letters = code_points(in[0].as_text());

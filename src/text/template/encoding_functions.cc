@@ -48,7 +48,7 @@ std::string encode_base32(std::string_view bytes) {
   return text;
 }
 
-// The bytes, or what is wrong, which the real functions return instead.
+// Returns the decoded bytes, or else the error message, as the original Go functions do.
 std::string decode_base32(std::string_view text) {
   std::string bytes;
   uint32_t open = 0;

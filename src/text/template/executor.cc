@@ -77,7 +77,7 @@ std::string_view type_of(char type) {
 
 // Returns the number of steps for reading all of the values.
 size_t work_of(std::span<const Value> values) {
-  // Lists and maps share their texts, until a function writes them out.
+  // Lists and maps are cheap because they share their texts, until a function prints them.
   const Extent extent = extent_of(values, bytes_max);
   size_t work = extent.bytes > bytes_max ? work_max + 1 : 1 + extent.values / elements_of_a_step;
   for (const Value& value : values)
@@ -85,7 +85,7 @@ size_t work_of(std::span<const Value> values) {
   return work;
 }
 
-// These take the same time for a list or map of any size, which they share and don't copy.
+// Tells whether a function takes the same time for a list or map of any size, as it copies none.
 bool only_looks_up(const Function& function) {
   constexpr std::string_view names[] = {"default", "dig", "empty", "get", "hasKey", "index",
                                         "kindIs",  "len", "not",   "set", "unset"};
@@ -133,7 +133,7 @@ bool Executor::is_beyond_limits() const {
 }
 
 bool Executor::run(const std::vector<Node>& nodes, const Value& dot) {
-  // The limits for nested calls and for the nested branches in each of them multiply.
+  // The depth limits for calls and for branches multiply, so the stack itself is checked too.
   if (is_stack_nearly_full()) return fail("exceeded maximum template depth");
   for (const Node& next : nodes) {
     if (!spend(1) || !node(next, dot)) return false;
@@ -377,7 +377,7 @@ bool Executor::fields(Value receiver, const std::vector<std::string>& names, siz
     } else if (receiver.is_nil()) {
       receiver = Value();
     } else {
-      // Only the last name takes the arguments.
+      // In a chain such as .a.b.c, only the last name gets the arguments.
       std::vector<Value> values;
       std::vector<const Operand*> operands;
       if (i + 1 == names.size() && !arguments(rest, dot, final, values, operands)) return false;

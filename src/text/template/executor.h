@@ -17,7 +17,7 @@ class Executor {
            size_t work = 0)
       : program_(program), out_(out), allowance_(allowance), work_(work) {}
 
-  // False when it failed; what was written so far stays.
+  // Executes the nodes. Returns false on failure, and keeps the output written so far.
   bool run(const std::vector<Node>& nodes, const Value& dot);
   bool run(const Value& dot) {
     variables_.push_back({"$", dot});
@@ -42,7 +42,7 @@ class Executor {
   bool pipeline(const Pipeline& pipeline, const Value& dot, Value& out);
   bool command(const Command& command, const Value& dot, const Value* final, Value& out);
   bool operand(const Operand& operand, const Value& dot, Value& out);
-  // The operands of a command behind its first one; none without a command.
+  // A command's operands after the first; empty if there is no command.
   using Operands = std::span<const Operand>;
   bool fields(Value receiver, const std::vector<std::string>& names, size_t first, Operands rest,
               const Value& dot, const Value* final, Value& out);

@@ -16,7 +16,8 @@ namespace {
 
 constexpr size_t remembered_max = 64;
 
-// Functions can't reach the execution that calls them, so it collects this time after each call.
+// Time spent compiling patterns. The executor collects it after each call, as functions can't reach
+// it.
 thread_local Duration unpaid_compiling_time{};
 
 std::optional<SearchExpression> compiled(const std::string& source, Failure& failure) {
@@ -31,7 +32,8 @@ std::optional<SearchExpression> compiled(const std::string& source, Failure& fai
       if (known.source() == source) return known;
     }
   }
-  // The pattern may come from a line, and the steps of the template only count afterwards.
+  // Compiling needs a budget: the pattern may come from a log line, and the template's steps are
+  // only charged afterwards.
   EvaluationBudget own;
   const ThreadBudget charged(ThreadBudget::current() != nullptr ? ThreadBudget::current() : &own);
   const Duration before = cpu_time_of_thread();
@@ -114,7 +116,7 @@ bool split(Arguments in, Value& out, Failure& failure) {
     if (end != text.data()) parts.emplace_back(start, match_start);
     start = end;
   });
-  // The rest, unless the last match is an empty one at the end.
+  // Adds the text after the last match, unless that match is an empty one at the end.
   const char* const end = text.data() + text.size();
   if (match_start != end || text.empty()) parts.emplace_back(start, end);
   out = Value::texts(parts);
@@ -140,7 +142,7 @@ size_t growth_of_replacement(Arguments in) {
   Failure ignored;
   const auto expression = compiled(in[0].as_text(), ignored);
   if (!expression) return 0;
-  // Each `$` can stand for all that has matched.
+  // In the worst case, each `$` in the replacement expands to the whole match.
   const auto references = static_cast<size_t>(std::ranges::count(replacement, '$'));
   size_t bytes = 0;
   expression->for_each_match(

@@ -105,7 +105,7 @@ bool format_text(std::string_view text, Verb verb, std::string& out) {
       return true;
     case 'x':
     case 'X':
-      verb.sharp = verb.has_precision = false;  // # and a precision have no effect here.
+      verb.sharp = verb.has_precision = false;  // %x of a text ignores # and a precision.
       append_hex_text(out, verb, text, verb.letter);
       return true;
     default:

@@ -43,7 +43,7 @@ struct Function {
   bool (*call)(Arguments in, Value& out, Failure& failure);
 };
 
-// Returns null if there is none.
+// Returns the template function with this name, or null.
 const Function* find_function(std::string_view name);
 
 std::vector<std::string_view> function_names();
@@ -51,7 +51,7 @@ std::vector<std::string_view> function_names();
 // Tells whether a function sees nothing of the program and its machine but the time.
 bool is_self_contained(const Function& function);
 
-// Tables of the families, each ended by a function without a name.
+// Each table lists a group of template functions, and ends with a nameless entry.
 extern const Function built_in_functions[];
 extern const Function text_functions[];
 extern const Function case_functions[];

@@ -10,7 +10,7 @@ struct Extent {
   size_t values = 0;
   size_t levels = 0;  // The sum of the values' depths.
   size_t depth = 0;
-  size_t bytes = 0;  // Counting ends once this is past `enough`.
+  size_t bytes = 0;  // Counting stops once the size exceeds `enough`.
 };
 Extent extent_of(Arguments values, size_t enough);
 
@@ -24,8 +24,7 @@ bool only_joins(const Function& function, Arguments values);
 size_t growth_of(const Function& function, Arguments in, size_t enough);
 // Like growth_of(), for regexReplaceAll. It counts the matches if the result could be large.
 size_t growth_of_replacement(Arguments in);
-// Returns the steps for the patterns that functions have compiled on this thread since the last
-// call.
+// Returns the budget steps spent on compiling patterns on this thread since the last call.
 size_t take_compiling_steps();
 
 }  // namespace alloy::go_template

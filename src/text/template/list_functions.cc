@@ -147,7 +147,7 @@ bool sort_alpha(Arguments in, Value& out, Failure&) {
 
 }  // namespace
 
-// `slice` is Go's own, which sprig's replaces.
+// Go's built-in `slice` is replaced by the sprig library's version.
 const Function list_functions[] = {
     {"append", "**", append},
     {"chunk", "i*", chunk},

@@ -148,7 +148,7 @@ bool deep_copy(Arguments in, Value& out, Failure&) {
   return true;
 }
 
-// dig "a" "b" default map: the member of a member.
+// `dig "a" "b" default map` returns map.a.b, or the default.
 bool dig(Arguments in, Value& out, Failure& failure) {
   if (in.size() < 3) return failure("dig needs at least three arguments");
   Value value = in.back().whole();

@@ -14,7 +14,7 @@ namespace {
 
 constexpr int64_t count_max = 1 << 20;
 
-// A call of the library takes microseconds, which is far more than a template pays for a letter.
+// Random bits are fetched in bulk: an OpenSSL call costs far more than the budget for a letter.
 uint64_t random_bits() {
   thread_local std::array<uint64_t, 128> supply;
   thread_local size_t left = 0;

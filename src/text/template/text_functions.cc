@@ -14,7 +14,7 @@ constexpr int64_t text_max = 1 << 20;
 
 const std::string& text_of(Arguments in, size_t index) { return in[index].as_text(); }
 int64_t number_of(Arguments in, size_t index) { return in[index].as_integer().value; }
-// Trims at the ends; the text is at `subject`, what to remove at `removed`.
+// Trims the characters in argument number `removed` from the ends of argument number `subject`.
 template <size_t subject, size_t removed, bool left, bool right>
 bool trim_set(Arguments in, Value& out, Failure&) {
   const std::string& cutset = text_of(in, removed);

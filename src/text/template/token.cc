@@ -43,7 +43,7 @@ class Lexer {
     line_ += static_cast<int>(std::ranges::count(rest_.substr(0, size), '\n'));
     rest_.remove_prefix(size);
   }
-  // The size of the letters, digits and underscores at a place.
+  // Returns the end of the letters, digits and underscores that begin at `start`.
   size_t word_end(size_t start) const;
   bool closes_with_trim() const {
     return rest_.size() >= 4 && blanks.contains(rest_[0]) && rest_.substr(1).starts_with("-}}");
@@ -163,7 +163,7 @@ bool Lexer::number() {
   return true;
 }
 
-// A name, behind a dot or a dollar sign.
+// Reads a name that follows a dot or a dollar sign.
 bool Lexer::word(TokenKind kind, size_t skip) {
   const size_t size = word_end(skip);
   std::string_view behind = rest_.substr(size);

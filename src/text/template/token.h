@@ -9,7 +9,7 @@ namespace alloy::go_template {
 
 enum class TokenKind : unsigned char {
   end,      // The end of the template.
-  error,    // The text says what is wrong.
+  error,    // A lexing error; the token's text is the message.
   plain,    // Text outside of actions.
   open,     // The start of an action: {{
   close,    // The end of an action: }}

@@ -58,7 +58,7 @@ struct MapValue {
 };
 
 enum class Kind : uint8_t {
-  missing,  // No value at all: what a key that doesn't exist has.
+  missing,  // No value at all, as for a key that doesn't exist.
   nil,
   boolean,
   integer,

@@ -13,7 +13,7 @@ namespace {
 // A version of which the last numbers may be missing, or x.
 struct Partial {
   Version version;
-  int numbers = 0;  // The number of given parts.
+  int numbers = 0;  // How many of major, minor and patch are given.
   bool has_wildcard = false;
 };
 
@@ -155,7 +155,7 @@ bool semver(Arguments in, Value& out, Failure& failure) {
 }
 
 bool semver_compare(Arguments in, Value& out, Failure& failure) {
-  // Each constraint reads the whole version.
+  // The version's length is limited, because each constraint reads all of it.
   constexpr size_t version_bytes_max = 256;
   if (in[1].as_text().size() > version_bytes_max)
     return failure.at_limit("the version is too long");

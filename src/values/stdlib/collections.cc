@@ -59,7 +59,7 @@ CallResult lookup(const ObjectPointer& object, const std::string& key, const Val
 
 enum class Merging : unsigned char { flat, deep };
 
-// Where a key has objects one after the other, these are merged in turn.
+// Consecutive object values of the same key are merged recursively.
 ChargedValue merge_deeply(std::span<const ObjectPointer> objects, EvaluationBudget& budget) {
   std::map<std::string_view, std::vector<ObjectPointer>> inner;
   ObjectBuilder merged(budget);
@@ -99,7 +99,7 @@ CallResult merge_objects(Arguments arguments, EvaluationBudget& budget) {
   return merging == Merging::flat ? merged.finish() : merge_deeply(objects, budget);
 }
 
-// Decoded Base64 is a text, unless a number is looked for in it.
+// Bytes from Base64 decoding are searched as a text, unless `part` is a number.
 CallResult contains_part(const Value& whole, const Value& part, EvaluationBudget& budget) {
   if (whole.is_null()) return ChargedValue::boolean(false);
   if (whole.is_array() && (part.is_number() || !is_bytes(whole))) {
@@ -110,7 +110,7 @@ CallResult contains_part(const Value& whole, const Value& part, EvaluationBudget
     }
     return ChargedValue::boolean(false);
   }
-  // A null mostly comes from a misspelt key, and every text contains the empty one.
+  // Null is refused: it mostly comes from a misspelt key, and as "" it would match any text.
   if (part.is_null()) return std::unexpected(wrong_type(1, part, ValueType::string));
   const auto wanted = to_text(part);
   if (!wanted) return std::unexpected(CallError::in_argument(1, wanted.error()));

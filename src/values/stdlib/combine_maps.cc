@@ -54,7 +54,7 @@ bool CombinedArray::add(Element element, ValueSize size, EvaluationBudget& budge
 }
 
 bool CombinedArray::add_joined(const Value& left, const Value& right, EvaluationBudget& budget) {
-  // at() isn't charged to any budget, so only small objects are left for it to build.
+  // at() merges lazily and isn't charged to a budget, so only small objects are deferred to it.
   constexpr size_t deferred_members_max = 256;
   const uint64_t bytes_before = budget.bytes();
   ObjectBuilder both(budget);
@@ -186,7 +186,8 @@ CallResult combine_maps(Arguments arguments, EvaluationBudget& budget) {
   const auto combination = read_combination(arguments, budget);
   if (!combination) return std::unexpected(combination.error());
   const auto& [lefts, rights, conditions, keeps_unmatched] = *combination;
-  using Candidates = std::vector<std::pair<size_t, Value>>;  // Objects with their right-side index.
+  // Right-hand objects and their indices.
+  using Candidates = std::vector<std::pair<size_t, Value>>;
   std::unordered_map<size_t, Candidates> rights_by_hash;
   for (size_t i = 0; i < rights->size() && !budget.is_spent(); ++i) {
     const Value right = rights->at(i);

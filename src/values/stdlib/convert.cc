@@ -1,4 +1,4 @@
-// Conversions that have to be asked for.
+// The standard library's explicit conversion functions.
 #include "values/convert.h"
 
 #include <array>

@@ -1,4 +1,4 @@
-// JSON texts to values.
+// Decodes JSON texts into values.
 #pragma once
 
 #include <string_view>
@@ -12,8 +12,8 @@ namespace alloy::stdlib {
 
 using alloy::JsonReader;
 
-// The value of a JSON text (RFC 8259): of members with one key the last one counts, and what is no
-// Unicode becomes U+FFFD.
+// Decodes a JSON text (RFC 8259). Of duplicate keys the last one counts, and invalid Unicode
+// becomes U+FFFD.
 Result<Value> decode_json(std::string_view text, JsonReader dialect = JsonReader::standard);
 
 // Charges for the values that a text will become.

@@ -179,7 +179,7 @@ std::optional<Value> calculate(JsonFilter::Kind kind, Number left, Number right)
                            : kind == Kind::multiply ? a * b
                                                     : a / b);
   }
-  const uint64_t a = left.as_unsigned();  // Wraps around, as the signed result does.
+  const uint64_t a = left.as_unsigned();  // Unsigned, so that overflow wraps around.
   const uint64_t b = right.as_unsigned();
   if (kind == Kind::divide && right.as_integer() != -1) {
     return Value::integer(left.as_integer() / right.as_integer());

@@ -58,8 +58,8 @@ struct JsonFilter {
     greater_equal,
     matches,  // The regular expression operator =~
     in,
-    empty,   // The test `x empty true`.
-    exists,  // The test `x exists true`.
+    empty,   // The filter operator in `x empty true`.
+    exists,  // The filter operator in `x exists true`.
     add,
     subtract,
     multiply,

@@ -1,4 +1,4 @@
-// JSONPath texts to steps.
+// Parses a JSONPath expression into its steps.
 #include <charconv>
 #include <span>
 
@@ -228,7 +228,7 @@ Result<JsonStep> PathParser::read_slice(int64_t start) {
   return JsonStep{slice};
 }
 
-// Operators that bind tighter than the given precedence, and what they join.
+// Parses operands joined by operators that bind tighter than `precedence`.
 Result<JsonFilter> PathParser::read_condition(int precedence) {
   TRY(JsonFilter left, read_operand());
   for (;;) {

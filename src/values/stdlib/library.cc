@@ -32,7 +32,7 @@ class NativeFunction final : public Function {
   Arguments how_;
 };
 
-// A function that Grafana Alloy doesn't have. All of these see the content of a file as a text.
+// Wraps a function that Grafana Alloy doesn't have, so that it gets file contents as plain texts.
 class AddedFunction final : public Function {
  public:
   explicit AddedFunction(FunctionPointer inner) : inner_(std::move(inner)) {}
@@ -51,7 +51,7 @@ class AddedFunction final : public Function {
   FunctionPointer inner_;
 };
 
-// Takes a function or a namespace of them.
+// Wraps a function, or each function of a namespace, in an AddedFunction.
 Value as_added(const Value& value) {
   if (value.is_function())
     return Value::function(std::make_shared<const AddedFunction>(value.as_function()));

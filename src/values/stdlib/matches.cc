@@ -55,7 +55,7 @@ struct Matches::Search {
     if (touches_last) --count;
   }
 
-  // A large program seldom comes near its worst case, so it pays for the time that it has taken.
+  // A large regex seldom nears its worst case, so it is charged for the CPU time it really took.
   void find_first() {
     constexpr uint64_t unmeasured_steps = 256;
     steps = search_steps_max(*pattern, text.size());
@@ -111,7 +111,7 @@ bool Matches::next() {
 
 // Returns false if the budget ends first. The worker thread then owns the search.
 bool Matches::search_aside() {
-  // Clients that leave must neither pile up threads nor make a load wait for one.
+  // Abandoned searches must neither pile up threads nor delay a load, so only four get a thread.
   static std::counting_semaphore<> places(4);
   if (!places.try_acquire()) {
     search_->run_round();

@@ -18,7 +18,7 @@ class Matches {
   // The text must outlive this object.
   Matches(Pattern pattern, std::string_view text, Wanted wanted, EvaluationBudget& budget);
 
-  // Also returns false if the budget is spent.
+  // Moves to the next match. Returns false if there is none, or if the budget is spent.
   bool next();
 
   // These describe the current match, unless only its existence is wanted. Group 0 is all of it.
@@ -32,7 +32,7 @@ class Matches {
 
   const std::shared_ptr<Search> search_;
   EvaluationBudget& budget_;
-  size_t taken_ = 0;  // The matches taken so far from the search's last round.
+  size_t taken_ = 0;  // Matches consumed from the search's latest results.
 };
 
 }  // namespace alloy::stdlib

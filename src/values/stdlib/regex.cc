@@ -13,8 +13,8 @@
 namespace alloy::stdlib {
 namespace {
 
-// The evaluator has made its budget that of the thread. The message quotes no part of the pattern,
-// which may come from the environment.
+// Compiling is charged to the thread's budget, which the evaluator has set. Errors don't quote the
+// pattern, which may come from the environment.
 Converted<Pattern> to_pattern(const Value& value) {
   const auto text = to_text(value);
   if (!text) return std::unexpected(text.error());

@@ -1,4 +1,4 @@
-// string.*: texts.
+// The string.* functions of the standard library.
 #include <algorithm>
 #include <cstring>
 #include <string_view>
@@ -89,7 +89,7 @@ CallResult split_function(Texts arguments, EvaluationBudget& budget) {
 CallResult replace(Texts arguments, EvaluationBudget& budget) {
   const std::string_view replacement = arguments[2];
   const bool is_around = arguments[1].empty();
-  // A text that outgrows the budget would first take three times as much memory.
+  // The size is checked first, as building an oversized result would take three times the memory.
   uint64_t bytes = 0;
   if (replacement.size() > arguments[1].size()) {
     for_each_part(arguments[0], arguments[1], [&](std::string_view part) {

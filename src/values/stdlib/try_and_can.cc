@@ -1,4 +1,4 @@
-// Defines try and can. The evaluator does their work: it only hands them an argument with a value.
+// Defines try() and can(). The evaluator catches the errors, so they only get valid arguments.
 #include "values/stdlib/library.h"
 
 namespace alloy::stdlib {

@@ -56,7 +56,7 @@ std::optional<Value> integer(std::string_view text) {
     return Value::integer(static_cast<int64_t>(0 - magnitude));
   }
   if (magnitude < limit) return Value::integer(static_cast<int64_t>(magnitude));
-  // Unsigned numbers have no sign: such a text is read as a floating one.
+  // A number with a sign can't be an unsigned integer, so it is read as a float.
   if (is_signed) return std::nullopt;
   return Value::unsigned_integer(magnitude);
 }

@@ -25,7 +25,7 @@ constexpr size_t trace_id_bytes = 16;
 constexpr size_t span_id_bytes = 8;
 constexpr uint32_t sampled_flag = 1;
 
-// The values are Jaeger's numbers.
+// The enumerators have the numbers that Jaeger uses.
 enum class TagType : uint8_t { text, boolean, integer, real, bytes };
 
 struct Tag {

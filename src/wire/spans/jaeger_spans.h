@@ -11,7 +11,7 @@ namespace alloy::wire {
 enum class JaegerForm : unsigned char { proto, json };
 
 std::string jaeger_process(const otlp::Resource& resource, JaegerForm form);
-// `process` has the same form. It is empty for a span in a Batch, which has the process itself.
+// `process` is encoded in `form` too. It is empty for a span in a Batch, which has its own.
 std::string jaeger_span(const otlp::Span& span, const otlp::Scope& scope, std::string_view process,
                         JaegerForm form);
 

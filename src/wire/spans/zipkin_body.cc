@@ -38,7 +38,7 @@ std::string endpoint_json(const ZipkinSpan::Endpoint& endpoint) {
 
 void append_span_json(const ZipkinSpan& span, std::string& out) {
   constexpr std::array kinds = {"", "CLIENT", "SERVER", "PRODUCER", "CONSUMER"};
-  // An id of 64 bits has no leading zeros for the other half.
+  // A 64-bit id isn't padded with leading zeros to 128 bits.
   const bool is_short = span.trace_id.find_first_not_of('\0') >= 8;
   out += fmt::format(R"({{"traceId":"{}","id":"{}")",
                      to_hex(span.trace_id.substr(is_short ? 8 : 0)), to_hex(span.id));

@@ -18,7 +18,7 @@ Value object_of(const Members& members) {
   return Value::object(Object::sorted(std::move(list)));
 }
 
-// Beyla has defaults of its own for what isn't said.
+// Tells whether a setting is unset, so that Beyla applies its own default.
 bool is_unsaid(const MemberType& type, const void* member, const Value& value) {
   if (value.is_null()) return true;
   if (type.kind == MemberKind::optional) return false;
@@ -42,7 +42,7 @@ Value convert_list(const MemberType& type, const void* list) {
   return Value::array(std::move(elements));
 }
 
-// Adds the selectors for Kubernetes beside the others.
+// Adds a pod selector's fields, with the prefix "k8s_", to the other selector fields.
 void add_pod(const PodSelector& pod, Members& into) {
   for (auto& [name, value] : convert(schema_of<PodSelector>, &pod)) into["k8s_" + name] = value;
 }

@@ -111,7 +111,7 @@ void take_rest(int output, Lines& lines) {
   }
 }
 
-// Reads what the child says until it has ended; returns how.
+// Reads the child's output until the child has ended, and returns the status from waitpid().
 int follow(pid_t pid, int output, const Child& child, const StopToken& stop) {
   Lines lines(child.on_line);
   std::array<char, 4096> buffer{};
@@ -121,7 +121,7 @@ int follow(pid_t pid, int output, const Child& child, const StopToken& stop) {
     if (::poll(&end, 1, poll_milliseconds) > 0) {
       const ssize_t size = ::read(output, buffer.data(), buffer.size());
       if (size > 0) lines.add({buffer.data(), static_cast<size_t>(size)});
-      if (size == 0) ::usleep(poll_milliseconds * 100);  // The child runs on with closed output.
+      if (size == 0) ::usleep(poll_milliseconds * 100);  // The child runs on without output.
     }
     int status = 0;
     if (::waitpid(pid, &status, WNOHANG) == pid) {

@@ -7,8 +7,8 @@
 
 namespace alloy::beyla::ebpf {
 
-// Moves all values to the members that are called as in Beyla's configuration. Fails if an argument
-// is given with both of its names.
+// Moves values from alias arguments to those with Beyla's own names. Fails if an argument is given
+// under both names.
 Result<Arguments> with_beylas_names(Arguments arguments);
 
 }  // namespace alloy::beyla::ebpf

@@ -44,7 +44,8 @@ std::string_view class_of(std::string_view name) {
       "Slave_",         "Replica_",        "Master_info", "Source_info",
       "Relay_log_info", "MYSQL_RELAY_LOG", "Mts_"};
   if (name.starts_with("wait/io/file/sql/relaylog")) return "Replication Wait";
-  if (name.starts_with("wait/synch/")) {  // Such as wait/synch/mutex/sql/Slave_jobs_lock.
+  // For example, the event wait/synch/mutex/sql/Slave_jobs_lock.
+  if (name.starts_with("wait/synch/")) {
     const auto parts = split(name, '/');
     const bool is_replication = parts.size() > 4 && parts[3] == "sql" &&
                                 std::ranges::any_of(replication, [&](std::string_view start) {

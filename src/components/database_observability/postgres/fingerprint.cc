@@ -9,7 +9,7 @@ namespace {
 
 struct Parser {
   explicit Parser(const DynamicLibrary& loaded) : file(loaded) {
-    file.symbol("pg_query_scan");  // Libraries without this symbol have other results.
+    file.symbol("pg_query_scan");  // Library versions without it return other results.
   }
 
   const DynamicLibrary& file;

@@ -1,4 +1,4 @@
-// Statements as they run, and what they wait for.
+// Samples the statements that are running, and the events that they wait for.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -174,7 +174,7 @@ void QuerySamples::finish(const Running& running, std::vector<Entry>& out) const
 
 // Updates a statement's time of active work and its current wait from a new sample.
 void follow(Running& running, const Sight& sight) {
-  const double before = running.sight.now;  // It is 0 for a new statement.
+  const double before = running.sight.now;  // The previous sample's time; 0 for a new statement.
   running.sight = sight;
   if (sight.wait.empty() || sight.wait_type.empty()) {
     running.is_waiting = false;
@@ -214,7 +214,7 @@ Result<> QuerySamples::collect(Round& round) {
     if (sight.is_running()) {
       follow(running, sight);
       running_.emplace(key, std::move(running));
-    } else if (is_known || sight.changed > last_look_) {  // Older ones were reported already.
+    } else if (is_known || sight.changed > last_look_) {  // Older statements were reported.
       if (!is_known) running.sight = sight;
       running.sight.state = sight.state;
       running.ended = sight.changed;

@@ -49,7 +49,7 @@ std::optional<LogLine> read_log_line(std::string_view line, const TimeZone& zone
   const auto parts = split(rest, ':');
   if (parts.size() < 3 || parts[1].size() != 5) return std::nullopt;
   result.state = parts[1];
-  // The message begins behind a name of the application, which may be anything.
+  // The application name before the message may contain anything, so search for the severity.
   for (const std::string_view severity : severities) {
     const size_t place = rest.find(std::string(severity) + ":  ");
     if (place == rest.npos) continue;

@@ -60,7 +60,8 @@ class ServerLog final : public LogsReceiver {
   bool tells_errors_ GUARDED_BY(mutex_) = false;
   TimeZonePointer zone_ GUARDED_BY(mutex_) = TimeZone::local();
   uint64_t unreadable_ GUARDED_BY(mutex_) = 0;
-  // Anybody who reaches the server chooses these two names, even without a password.
+  // These are limited, as anybody who reaches the server chooses the names, even without a
+  // password.
   CountedNames<std::pair<std::string, std::string>> databases_and_users_{{"(others)", "(others)"},
                                                                          10'000};
   // The error counts by database, severity, SQLSTATE and user.

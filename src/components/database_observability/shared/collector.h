@@ -24,14 +24,14 @@ struct Round {
   // Connects to another database of the server, for engines where a connection only sees one.
   std::function<Result<std::unique_ptr<sql::Connection>>(const std::string& database)> connect;
   std::vector<Entry>& out;
-  size_t dropped_entries = 0;  // Collectors add the entries for which they had no room.
+  size_t dropped_entries = 0;  // Counts entries that collectors dropped for lack of space.
 
   // Reports the result of one check of the server's setup.
   void tell_health(std::string_view check, bool is_good, std::string_view value);
 };
 
-// The time limit for a collector's deferrable work, since all collectors share a round's time. The
-// rest is reported in later rounds.
+// The time limit for a collector's deferrable work, since all collectors share one collection
+// round. The remaining work is done in later rounds.
 constexpr Duration telling_time_max = std::chrono::seconds(10);
 
 class Collector {

@@ -21,7 +21,7 @@ struct PlanNode {
   std::string join_algorithm;
   std::string alias;
   std::string access_type;
-  std::string key;  // The index that is used.
+  std::string key;  // The table index that the step uses.
   std::string condition;
   std::vector<PlanNode> children;
 };

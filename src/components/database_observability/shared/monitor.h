@@ -71,7 +71,7 @@ class Monitor : public std::enable_shared_from_this<Monitor> {
   const Engine engine_;
   const CloudPlace place_;
   const std::shared_ptr<LogsFanout> receivers_;
-  const std::shared_ptr<MetricsSource> exporter_;  // Null if another exporter has the metrics.
+  const std::shared_ptr<MetricsSource> exporter_;  // Null if an external exporter is used.
   SeriesStore& store_;
   const Logger logger_;
   Counter& dropped_;

@@ -29,7 +29,7 @@ std::string path_of(const Watched& database) {
 // Finds the database that a request is about. Shared with requests that outlive the component.
 struct Observer::Route {
   Mutex mutex;
-  // The key is the path.
+  // Keyed by the request's URL path.
   std::map<std::string, std::shared_ptr<MetricsSource>> sources GUARDED_BY(mutex);
 
   static Task<net::ServerResponse> answer(std::shared_ptr<Route> self, net::ServerRequest request) {

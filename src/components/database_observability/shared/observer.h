@@ -43,7 +43,7 @@ class Observer {
   std::vector<std::optional<Server>> servers_;
   std::string problem_;
   TargetList targets_;
-  std::unique_ptr<StopSource> round_;  // Ends the watching of what is no longer wanted.
+  std::unique_ptr<StopSource> round_;  // Stops monitoring the previous set of databases.
   Event changed_;
 };
 

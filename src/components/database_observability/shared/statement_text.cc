@@ -142,7 +142,7 @@ constexpr std::array<std::string_view, 23> commands = {
     "INSERT",  "UPDATE", "DELETE",   "REPLACE", "MERGE", "CREATE",   "ALTER",  "DROP",
     "ANALYZE", "BEGIN",  "COMMIT",   "GRANT",   "USE",   "ROLLBACK", "REVOKE", "TRUNCATE",
     "COPY",    "VACUUM", "DATABASE", "EXECUTE", "SET",   "DECLARE",  "EXPLAIN"};
-// These can also be names of functions.
+// These SQL keywords can also be names of functions.
 constexpr std::array<std::string_view, 26> command_words = {
     "UPSERT",       "RENAME",        "SAVEPOINT", "TRANSACTION", "CALL",   "DO",     "SCHEMA",
     "REINDEX",      "OPTIMIZE",      "LOAD",      "DELAYED",     "IGNORE", "QUICK",  "SHOW",

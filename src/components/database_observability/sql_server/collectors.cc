@@ -210,7 +210,7 @@ class QueryMetrics final : public Collector {
 
   const Arguments arguments_;
   std::map<Key, Query> queries_;
-  SteadyTime now_;  // The present round has begun at this time.
+  SteadyTime now_;  // The start time of the current collection.
 };
 
 class QueryDetails final : public Collector {

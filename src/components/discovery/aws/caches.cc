@@ -210,7 +210,7 @@ class Caches final : public RefreshDiscoverer {
 Task<Result<std::vector<XmlElement>>> Caches::find(Kind kind, std::vector<std::string> wanted,
                                                    StopToken stop) {
   if (wanted.empty()) {
-    // If only caches of the other kind are named, none of this kind is wanted.
+    // If only caches of the other kind (cluster or serverless) are named, this kind is skipped.
     const bool wants_all = wanted_.clusters.empty() && wanted_.serverless.empty();
     if (!wants_all) co_return std::vector<XmlElement>();
     co_return co_await api_.list(kind.action, kind.parameters, kind.list, stop, kind.marker);

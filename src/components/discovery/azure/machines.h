@@ -25,7 +25,7 @@ Machine read_machine(JsonNode node, std::string scale_set);
 
 // Describes an interface: its addresses, and whether it is the machine's primary one.
 struct Interface {
-  std::optional<bool> is_primary;  // None for machines that are not allocated.
+  std::optional<bool> is_primary;  // Unset for VMs that are deallocated.
   std::string private_address;
   std::string public_address;
 };

@@ -86,7 +86,7 @@ class Consul final : public Discoverer {
   Task<Result<>> find_datacenter(StopToken stop);
   Task<> watch_catalog(TargetSink* sink, TaskGroup* tasks, StopToken stop);
   Task<> watch_service(std::string name, TargetSink* sink, StopToken stop);
-  // Waits between two requests of either watch.
+  // Waits between two requests of watch_catalog() or watch_service().
   Task<> pause(SteadyTime started, bool has_failed, StopToken stop) const;
   Result<> take_instances(const std::string& name, const JsonDocument& answer, TargetSink* sink);
   Result<> find_room(const std::string& name, size_t targets);
@@ -250,7 +250,7 @@ Result<> Consul::take_services(const JsonDocument& answer, TargetSink* sink, Tas
   return {};
 }
 
-// The first groups take the place of all that were found with former arguments. Services that
+// The first result replaces all target groups that were found with earlier arguments. Services that
 // haven't answered yet keep their targets until they do.
 void Consul::publish(std::vector<TargetGroup> groups, TargetSink* sink) {
   if (!std::exchange(has_published_, true)) {

@@ -47,7 +47,8 @@ struct Arguments {
 
 using Networks = std::vector<std::pair<std::string_view, JsonNode>>;
 
-// Targets may be published after a delay, which must not swallow those of a short job.
+// Targets may be published with a delay, so they last this long to keep short jobs from being
+// missed.
 constexpr Duration target_life_min = 3s;
 constexpr Duration event_pause = 20ms;
 

@@ -11,7 +11,7 @@ namespace alloy::discovery::docker {
 namespace {
 
 constexpr size_t event_bytes_max = 1 << 20;
-// The source gets this head start for storing a new target.
+// The log source is given this much time to store a new target's position.
 constexpr Duration save_pause = 250ms;
 constexpr int64_t still_target_ns = INT64_MAX;
 // Former targets are forgotten after this time even if the engine sends no events.

@@ -34,8 +34,8 @@ class MissedJobs {
   std::string begin_answer();
   // Takes the ids of all present targets.
   void note_targets(const std::set<std::string>& ids);
-  // Returns the containers that have started, according to these further bytes of the answer. It
-  // leaves out those that were targets then or later, since their logs are read to the end.
+  // Parses more bytes of the event stream and returns the containers that have started. It omits
+  // those that were targets at or after their start, since their logs are read to the end.
   std::vector<Start> read(std::string_view bytes);
   // A container that wasn't listed after its start has either ended, or doesn't pass the filters.
   Task<> count_if_ended(DockerEngine* engine, Start start, StopToken stop);

@@ -1,4 +1,4 @@
-// From nodes, services and tasks to targets.
+// Converts Docker Swarm's nodes, services and tasks to targets.
 #include "components/discovery/dockerswarm/swarm_labels.h"
 
 #include "base/text.h"

@@ -34,7 +34,7 @@ struct Arguments {
   Result<> validate() const { return validate_refresh_interval(refresh_interval); }
 };
 
-// Combines the steps of a writer into one change.
+// This delay merges a writer's successive file operations into one change.
 constexpr Duration settle_time = 20ms;
 constexpr Duration shortage_pause = 1s;
 
@@ -105,7 +105,7 @@ Stamp stamp_of(const std::string& path) {
 struct FileContent {
   Stamp stamp;
   std::optional<Result<std::vector<TargetGroup>>> groups;  // Unset if the file is unchanged.
-  size_t guessed_line = 0;                                 // See SavedText.
+  size_t guessed_line = 0;  // See the field of this name in SavedText.
 };
 struct Scan {
   std::map<std::string, FileContent> files;
@@ -132,7 +132,7 @@ Result<Scan> scan_files(const std::vector<std::string>& patterns, const Stamps& 
     TRY(const std::vector<std::string> paths, matching_paths(pattern));
     for (const std::string& path : paths) {
       if (scan.files.contains(path)) continue;
-      FileContent content{.stamp = stamp_of(path)};  // The stamp precedes the read.
+      FileContent content{.stamp = stamp_of(path)};  // Taken before the content is read.
       const auto before = known.find(path);
       if (before == known.end() || !before->second.says_same(content.stamp)) {
         if (!former) former.emplace(sink.list());
@@ -169,7 +169,7 @@ class File final : public Discoverer {
   Counter& watcher_errors_;
   Summary& scan_durations_;
   std::map<std::string, std::vector<TargetGroup>> groups_;  // The last valid content of each file.
-  Stamps stamps_;                                           // Describes the readable files.
+  Stamps stamps_;                                           // The readable files' metadata.
   bool has_links_ = false;
   bool has_reported_ = false;  // Tells whether the sink has received anything yet.
   std::set<std::string> watched_;
@@ -199,7 +199,7 @@ Task<> File::run(TargetSink& sink, StopToken stop) {
                                                 return scan_files(files, known, sink);
                                               });
     scan_durations_.observe(context_.clock.steady() - started);
-    if (!scan) {  // All targets are kept until the result is known.
+    if (!scan) {  // After a failed scan, all previous targets are kept.
       read_errors_.add();
       sink.report(std::unexpected(std::move(scan).error()));
       co_await sleep_for(shortage_pause, stop);
@@ -240,7 +240,7 @@ bool File::concerns_us(std::string_view name) const {
          });
 }
 
-// A file that can't be read keeps what it said before; one that is gone takes its targets with it.
+// An unreadable file keeps its previous targets; a deleted file's targets are removed.
 void File::apply(Scan scan, TargetSink& sink) {
   has_links_ = scan.has_links;
   bool is_changed =

@@ -1,4 +1,4 @@
-// From Hetzner's servers to targets.
+// Converts Hetzner's servers to targets.
 #pragma once
 
 #include <vector>

@@ -110,7 +110,7 @@ class OpenStack final : public CloudDiscoverer {
   Task<Result<std::vector<Target>>> find_instances(const Session* session, StopToken stop) const;
   Task<Result<FloatingAddresses>> find_addresses(const Session* session, StopToken stop) const;
   Task<Result<std::string>> find_network_api(const Session* session, StopToken stop) const;
-  // All pages of a list, whose entries are the member of that name.
+  // Fetches all pages of a list. Each page has its entries in the JSON member `name`.
   Task<Result<std::vector<JsonDocument>>> all_pages(std::string url, std::string name,
                                                     std::string token, StopToken stop) const;
   Result<std::string> service(const Session& session, std::string_view type) const {

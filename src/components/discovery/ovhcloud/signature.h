@@ -15,7 +15,7 @@ struct SignedRequest {
   std::string_view timestamp;
 };
 
-// "$1$" and the SHA-1 of its parts joined by "+", in hexadecimal.
+// Returns "$1$" and the hexadecimal SHA-1 of the request's fields joined by "+".
 std::string signature_of(const SignedRequest& request);
 
 }  // namespace alloy::discovery::ovhcloud

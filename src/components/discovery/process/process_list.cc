@@ -1,4 +1,4 @@
-// Reading /proc.
+// Lists the processes of the machine by reading /proc.
 #include "components/discovery/process/process_list.h"
 
 #include <algorithm>

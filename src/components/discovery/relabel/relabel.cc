@@ -97,7 +97,7 @@ Result<> Relabel::update(Arguments arguments) {
   return {};
 }
 
-// For live debugging: the whole lists, since any of them may have changed.
+// Live debugging shows both complete target lists, since any target may have changed.
 void Relabel::show(const TargetList& before, const TargetList& after) const {
   const LiveDebugging::Channel channel(options().services.find<LiveDebugging>(),
                                        options().global_id());

@@ -198,7 +198,7 @@ class Scaleway final : public CloudDiscoverer {
   using Parameters = std::multimap<std::string, std::string>;
 
   Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) override;
-  // All pages of a list, whose entries are the member of that name.
+  // Fetches all pages of a list; each page has its entries in the member `name`.
   Task<Result<std::vector<JsonDocument>>> all_pages(std::string api, std::string name,
                                                     Parameters parameters, StopToken stop) const;
   Parameters filters(std::string order_by, std::string order) const;

@@ -137,7 +137,7 @@ std::optional<Target> Ec2::target_of(const XmlElement& reservation,
 }
 
 Task<Result<std::vector<TargetGroup>>> Ec2::refresh(StopToken stop) {
-  // New zones are seen by a reload only, as in Grafana Alloy.
+  // As in Grafana Alloy, new availability zones are only noticed after a reload.
   if (!zone_ids_) co_await find_zones(stop);
   std::multimap<std::string, std::string> parameters = {{"Action", "DescribeInstances"}};
   for (size_t i = 0; i < options_.filters.size(); ++i) {

@@ -10,7 +10,7 @@ namespace {
 // The delay between the first change and the publication of a list. It combines many changes into
 // one.
 constexpr Duration publish_delay = 1s;
-// A prompt publication is followed by this pause instead.
+// After a list was published without that delay, the next one waits this long.
 constexpr Duration prompt_pause = 250ms;
 
 DiscoveryContext make_context(const Options& options, Summaries& summaries) {

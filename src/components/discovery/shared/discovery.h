@@ -35,7 +35,7 @@ class TargetSink {
  public:
   // Groups that are new, have changed or (without targets) gone.
   void update(std::vector<TargetGroup> groups);
-  // All groups that there are.
+  // Replaces all target groups of this discoverer.
   void replace(std::vector<TargetGroup> groups);
   // Reports the result of the last attempt. The targets stay unchanged.
   void report(Result<> result);
@@ -87,7 +87,7 @@ struct DiscoveryContext {
   MetricRegistry& metrics;
   const Services& services;
   Logger logger;
-  std::string user_agent;  // "Prometheus/v1.18.0": what discovery calls itself.
+  std::string user_agent;  // The User-Agent header, such as "Prometheus/v1.18.0".
   Summaries& summaries;
   std::string data_path;  // The folder may not exist yet.
 };

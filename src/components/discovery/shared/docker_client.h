@@ -41,7 +41,7 @@ class DockerClient {
 
 // The labels that a network gives to what is in it, by the network's id.
 using NetworkLabels = std::map<std::string, std::vector<std::pair<std::string, std::string>>>;
-// `prefix` is "__meta_docker_" or "__meta_dockerswarm_".
+// Returns each network's labels, with the `prefix` "__meta_docker_" or "__meta_dockerswarm_".
 NetworkLabels read_networks(JsonNode networks, std::string_view prefix);
 void put_network(TargetBuilder& builder, const NetworkLabels& networks, std::string_view id);
 

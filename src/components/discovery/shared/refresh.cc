@@ -46,8 +46,8 @@ Task<Result<std::vector<TargetGroup>>> RefreshDiscoverer::refresh_within_allowan
       ScopedExecutor<TargetAllowance>{co_await asio::this_coro::executor, allowance};
   try {
     auto groups = co_await asio::co_spawn(counting, refresh(std::move(stop)), asio::use_awaitable);
-    // The next refresh needs its answer, the parsed form and a second list. If the targets and
-    // their series took that memory, they could never be replaced.
+    // Reserves memory for the next refresh's response, its parsed form and a second target list. If
+    // the targets and their series took that memory, they could never be replaced.
     constexpr uint64_t copies = 3;
     if (groups)
       headroom_.set(bytes_of_share({.parts = 3, .bytes_max = copies * allowance->taken_bytes()}));

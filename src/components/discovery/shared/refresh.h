@@ -9,7 +9,7 @@ namespace alloy::discovery {
 
 class RefreshDiscoverer : public Discoverer {
  public:
-  // `mechanism` is what the metrics call it ("http"). The context must outlive it.
+  // `mechanism` is the name in metrics, such as "http". `context` must outlive this object.
   RefreshDiscoverer(std::string mechanism, Duration interval, const DiscoveryContext& context);
 
   Task<> run(TargetSink& sink, StopToken stop) override;
@@ -22,7 +22,7 @@ class RefreshDiscoverer : public Discoverer {
   Duration interval() const { return interval_; }
 
  private:
-  // All groups that there are now.
+  // Fetches all target groups that exist now.
   virtual Task<Result<std::vector<TargetGroup>>> refresh(StopToken stop) = 0;
   Task<> look(TargetSink& sink, StopToken stop);
 
@@ -35,10 +35,10 @@ class RefreshDiscoverer : public Discoverer {
   Headroom headroom_{Headroom::Use::in_turn};
 };
 
-// For validate(): an interval that could not be kept is refused.
+// Refuses a refresh interval that can't be kept. It is meant for validate().
 Result<> validate_refresh_interval(Duration interval);
 
-// The common case: one list of targets from one place.
+// Wraps the targets in a single group, for discoveries that have only one source.
 std::vector<TargetGroup> single_group(std::string source, std::vector<Target> targets);
 
 }  // namespace alloy::discovery

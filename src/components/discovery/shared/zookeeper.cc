@@ -102,7 +102,7 @@ class Connection {
       inbox_bytes_ += sizeof(message) + message.size();
       inbox_.push_back(std::move(message));
       if (inbox_bytes_ > inbox_bytes_max) {
-        socket_.close(error);  // This ends a write that the server doesn't read.
+        socket_.close(error);  // Aborts a write that the server doesn't read.
         co_return fail("ZooKeeper sends more than it was asked for");
       }
       arrived_.notify();
@@ -129,7 +129,7 @@ class Zookeeper final : public Discoverer {
   Task<Result<tcp::endpoint>> choose_server();
   Task<Result<>> follow(Connection* connection, TargetSink* sink, StopToken stop);
   Task<Result<>> look(Connection* connection, TargetSink* sink, StopToken stop);
-  // The answer's message; none where there is no such node.
+  // Returns the body of ZooKeeper's response, or nothing if the node doesn't exist.
   Task<Result<std::optional<std::string>>> ask(Connection* connection, Operation operation,
                                                std::string path, StopToken stop);
 

@@ -23,7 +23,7 @@ std::string ping_request();
 // Asks about a node, and for one notification when that changes.
 std::string watch_request(int32_t id, Operation operation, std::string_view path);
 
-// Ids that the server uses for what is no answer to a request.
+// The server uses these ids for messages that answer no request.
 inline constexpr int32_t notification_id = -1;
 inline constexpr int32_t ping_id = -2;
 inline constexpr int32_t no_node = -101;

@@ -16,7 +16,7 @@ std::string xml_text(std::string_view text);
 std::string xml_number(int64_t number);
 std::string xml_numbers(const std::vector<int64_t>& numbers);
 
-// The body of a call.
+// Builds the body of an XML-RPC call.
 std::string xml_call(std::string_view method, std::initializer_list<std::string> parameters);
 
 // The <value> that a call resulted in; `answer` must outlive it. Faults are errors.

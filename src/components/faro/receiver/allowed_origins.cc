@@ -83,7 +83,7 @@ Task<Result<>> check_download(std::span<const std::string> patterns, net::Reques
                                   : real_clock().steady() + 1h;
   const auto addresses = co_await net::lookup_host_until(
       std::move(blocking), url.host_name(), net::AddressFamily::any, deadline, std::move(stop));
-  // Behind a proxy, only the proxy may know the name.
+  // Behind a proxy, only the proxy may be able to resolve the host name.
   if (!addresses && !net::choose_proxy(client->options().proxy, url).empty()) co_return Result<>();
   if (!addresses) co_return std::unexpected(addresses.error());
   if (addresses->empty() || std::ranges::any_of(*addresses, is_local_address))

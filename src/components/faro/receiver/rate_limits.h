@@ -24,7 +24,7 @@ class RateLimits {
   bool allows(const std::string& application, const std::string& environment);
 
  private:
-  using Application = std::pair<std::string, std::string>;  // The name and the environment.
+  using Application = std::pair<std::string, std::string>;  // An app's name and environment.
   struct Bucket {
     double tokens = 0;
     SteadyTime filled_at;

@@ -65,7 +65,7 @@ class FaroReceiver final : public AwaitingComponentWith<Arguments> {
     const auto* identity = options().services.find<Identity>();
     net::HttpClientOptions client_options;
     client_options.user_agent = identity != nullptr ? identity->user_agent : "Alloy";
-    client_options.follow_redirects = false;  // SourceMaps checks each hop.
+    client_options.follow_redirects = false;  // SourceMaps checks each redirect.
     client_options.proxy.from_environment = true;
     TRY(auto client, net::HttpClient::create(options().executor.any(), std::move(client_options)));
     const size_t kept_bytes_max =

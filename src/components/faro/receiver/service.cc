@@ -74,7 +74,7 @@ class Lines {
   void add(const wire::FaroFields& fields) {
     lines_.push_back(arguments_.log_format == LogFormat::json ? fields.to_json()
                                                               : fields.to_logfmt());
-    std::vector<std::string> found;  // Texts of labels, until they are interned.
+    std::vector<std::string> found;  // Keeps label values alive until they are interned.
     found.reserve(arguments_.extra_log_labels.size());
     std::vector<Label> labels;
     for (const auto& [name, value] : arguments_.extra_log_labels) {
@@ -181,7 +181,7 @@ Task<net::ServerResponse> Service::collect(std::shared_ptr<Service> self, Settin
   if (is_too_large) co_return refuse(413);
   const auto passed = co_await self->pass_on(*std::move(payload), settings,
                                              make_context(request, server), request.stop);
-  // The reason is in the log. It may name a backend, which is nothing for a browser.
+  // The reason is only logged. It may name a backend, which a browser must not learn.
   if (!passed) co_return refuse(passed.error().kind() == ErrorKind::invalid ? 400 : 503);
   co_return plain(202, "ok");
 }
@@ -210,7 +210,7 @@ Task<Result<>> Service::pass_on(wire::FaroPayload payload, SettingsPointer setti
   // After a final refusal the page won't send the payload again, so its logs must go on now.
   if (!traces && traces.error().kind() != ErrorKind::invalid) co_return traces;
   const auto hand_on_lines = [&](const DeliveryPointer& delivery) {
-    // A full queue would now make the page repeat its traces to a working backend.
+    // Refusing the logs for a full queue would make the browser resend traces to a working backend.
     if (are_traces_moving) delivery->set_admit(Admit::beyond_size);
     return hand_on_logs(payload, settings->arguments, delivery);
   };
@@ -225,7 +225,7 @@ Task<Result<>> Service::pass_on(wire::FaroPayload payload, SettingsPointer setti
 Task<Result<>> Service::deliver(std::string_view exporter, HandOn hand_on, StopToken stop) {
   struct Waiting {
     Event settled;
-    Delivery::Settlement settlement;  // Read it only after `settled` is notified.
+    Delivery::Settlement settlement;  // Only valid once `settled` is notified.
   };
   const auto waiting = std::make_shared<Waiting>();
   Result<> passed = hand_on(Delivery::create([waiting](const Delivery::Settlement& settlement) {

@@ -109,7 +109,7 @@ Result<> SourceMap::add(const JsonNode& map, uint32_t first_line, uint32_t first
   return add_mappings(map["mappings"].text(), first_line, first_column, first_source, first_name);
 }
 
-// Lines end with ";", places with ",". Each number is the difference to the one before it.
+// In `mappings`, ";" ends a line and "," a segment. Each number is a delta to the previous one.
 Result<> SourceMap::add_mappings(std::string_view text, uint32_t first_line, uint32_t first_column,
                                  size_t first_source, size_t first_name) {
   int64_t line = first_line;

@@ -43,7 +43,7 @@ class SourceMap {
   std::string resolve(std::string_view source, std::string_view root) const;
 
   std::string url_;
-  size_t root_bytes_ = 0;  // The sum of the roots that all sources have copied.
+  size_t root_bytes_ = 0;  // The total size of the sourceRoot copies in `sources_`.
   std::vector<Mapping> mappings_;
   std::vector<std::string> sources_;
   std::vector<std::string> names_;

@@ -18,7 +18,7 @@ namespace {
 constexpr size_t map_bytes_max = 64 << 20;
 constexpr size_t entries_max = 1000;
 constexpr size_t key_bytes_max = 8 << 10;
-// What a payload leaves out is loaded for the next one that needs it.
+// Source maps beyond this limit are loaded for the next payload that needs them.
 constexpr size_t loads_per_payload_max = 20;
 constexpr size_t resolved_bytes_max = 32 << 20;
 constexpr int hops_max = 10;

@@ -32,16 +32,16 @@ class SourceMaps {
     Clock& clock;
     MetricRegistry& metrics;
     Logger logger;
-    AnyExecutor blocking;  // Files and source maps are read here.
+    AnyExecutor blocking;  // The executor for reading files and source maps.
     size_t kept_bytes_max = cache_bytes_max;
   };
   explicit SourceMaps(Options options) : options_(std::move(options)) {}
 
-  // Replaces the places of a payload's stack traces by those in the source, as far as they are
-  // known.
+  // Maps the locations in a payload's stack traces to the original source, where a source map is
+  // available.
   static Task<> resolve(std::shared_ptr<SourceMaps> self, std::span<wire::FaroException> exceptions,
                         std::string release, StopToken stop);
-  // Gives up what has not been used for long.
+  // Drops cached source maps that haven't been used for a long time.
   void tidy();
   Duration tidy_interval() const {
     return std::max<Duration>(options_.arguments.cache->cleanup_check_interval, 1s);
@@ -59,17 +59,17 @@ class SourceMaps {
   using Entries = std::map<std::string, Entry, std::less<>>;
   struct Found {
     std::string content;
-    std::string url;  // The base URL of its sources.
+    std::string url;  // The base URL of the source map's sources.
   };
 
   // Returns the source map, but only loads it if `loads_left` allows, and then decrements that.
   Task<SourceMapPointer> get(std::string script, std::string release, size_t* loads_left,
                              StopToken stop);
-  // Returns null if there is none, or if it can't be read.
+  // Returns the script's source map, or null if there is none or it can't be read.
   Task<SourceMapPointer> load_and_read(std::string script, std::string release, StopToken stop);
   Task<Result<std::optional<Found>>> load(std::string script, std::string release, StopToken stop);
   Task<Result<std::optional<Found>>> download(std::string script, StopToken stop);
-  // The owner of the configuration chooses the URLs of locations, and anybody those of scripts.
+  // Who chose a URL: the configuration's owner for `location` blocks, but any client for scripts.
   enum class Chooser : uint8_t { owner, anybody };
   Task<Result<std::string>> fetch(std::string url, Chooser chooser, StopToken stop);
   Task<std::optional<std::string>> read(std::string path, std::string script);

@@ -56,8 +56,7 @@ constexpr int settle_rounds_max = 10;
 constexpr Duration writer_wait_max = 2s;
 constexpr Duration secret_writer_wait_max = 1min;
 constexpr Duration load_writer_wait_max = 5s;
-// A longer word is no token that anybody could guess, and a larger file is too dear to read again
-// and again.
+// A longer word isn't guessable if cut short, and a larger file is too costly to reread repeatedly.
 constexpr uintmax_t word_bytes_max = 4 << 10;
 constexpr uintmax_t secret_bytes_max = 1 << 20;
 
@@ -219,7 +218,7 @@ Task<bool> File::is_swapped(FileSnapshotPointer files) {
   co_return std::exchange(behind_links_, path) != path;
 }
 
-// Returns false if it was stopped while the test still held.
+// Waits while `holds` is true. Returns false if a stop request ends the wait.
 Task<bool> File::wait_while(FileTest holds, Arguments arguments, Duration wait_max,
                             StopToken stop) {
   constexpr Duration pause = 100ms;
@@ -252,11 +251,11 @@ Task<> File::follow(StopToken stop) {
                         arguments_.is_secret ? secret_writer_wait_max : writer_wait_max, stop);
     if (updates == updates_ && !arguments_.is_secret)
       co_await wait_while(may_lack_rest, arguments_, secret_writer_wait_max, stop);
-    if (updates != updates_) changed_.notify();  // The next call has to make the due poll.
+    if (updates != updates_) changed_.notify();  // Leaves the due poll to the next call.
     if (updates != updates_ || stop.stop_requested()) co_return;
     const auto [hold, files] = take_request();
-    // A polled file that is read out of turn may be half written, and would stay so until the next
-    // poll. A link that leads elsewhere, as for the keys of a ConfigMap, leads to a whole file.
+    // A polled file that is read between polls may be half written, and would stay so until the
+    // next poll. But a retargeted symlink, as for a ConfigMap's keys, points to a complete file.
     const bool is_polled = arguments_.detector == Detector::poll;
     const bool has_moved = is_polled && co_await is_swapped(files);
     if (is_polled && !is_poll_due_.exchange(false) && !has_moved) continue;

@@ -60,7 +60,7 @@ class FileMatch final : public AwaitingComponentWith<Arguments, Exports> {
   file_tail::FileHealth health_{options()};
   file_tail::MountWatch mounts_;
   StopSource pause_;  // Ends the pause between two searches.
-  // A load waits here for the search with its arguments. It is null before run().
+  // A config load waits on this until a search has used its arguments. Null before run().
   std::shared_ptr<Event> searched_;
 };
 
@@ -83,7 +83,7 @@ Task<Result<>> FileMatch::update(Arguments arguments) {
     announced_ = table->add_patterns(patterns_with_age(arguments));
   arguments_ = std::make_shared<const Arguments>(std::move(arguments));
   pause_.request_stop();
-  // A load may also replace the tenant. Its sources must know by its end which files are gone.
+  // A reload may also change the tenant, so by its end the readers must know which files are gone.
   const auto* const stored = options().services.find<outgoing::StoredData>();
   if (searched_ && stored != nullptr && stored->is_loading()) {
     const auto searched = searched_ = std::make_shared<Event>();

@@ -74,7 +74,7 @@ Found search(const Query& query, const TargetList& former,
   const std::set<std::string> now = paths_of(found.targets);
   std::vector<std::string> vanished;
   std::ranges::set_difference(before, now, std::back_inserter(vanished));
-  // Files that have become too old are still there, too.
+  // With ignore_older_than, a file that left the result may still exist, so skip the check.
   if (query.ignore_older_than == Duration::zero() && any_is_back(vanished))
     return search_once(query, former, hanging);
   return found;

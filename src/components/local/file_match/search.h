@@ -32,8 +32,8 @@ struct Found {
   bool is_incomplete() const;
 };
 
-// Searches; and once more if files seem to have vanished that are just being rotated. `former` are
-// the targets that the same query found before: those on mounts that hang stay, untouched. Blocks.
+// Searches for files, and again if some seem to have vanished during a rotation. Targets in
+// `former`, the query's last result, are kept if their mount hangs. The call blocks.
 Found search(const Query& query, const TargetList& former, const file_tail::HangingMounts& hanging);
 
 }  // namespace alloy::local::file_match

@@ -105,7 +105,7 @@ class Receiver final : public LinesRelay {
   Receiver(SeriesStore& store, const Options& component) : LinesRelay(component), store_(store) {}
 
   void configure(Arguments arguments) {
-    set_next({arguments.forward_to}, {});  // Enriching only adds labels.
+    set_next({arguments.forward_to}, {});  // No rules are reported, as enriching only adds labels.
     const MutexLock lock(mutex_);
     enrichment_ = std::make_shared<Enrichment>(store_, std::move(arguments));
   }
@@ -118,7 +118,7 @@ class Receiver final : public LinesRelay {
   bool send_held() override { return false; }
   Result<> take_part(const LogBatch& batch, BatchPart) override {
     std::vector<LogEntry> entries(batch.entries.begin(), batch.entries.end());
-    std::shared_ptr<Enrichment> used;  // Keeps the labels until the batch is through.
+    std::shared_ptr<Enrichment> used;  // Keeps the labels alive for this batch.
     {
       const MutexLock lock(mutex_);
       if (enrichment_->is_large()) {

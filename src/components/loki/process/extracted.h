@@ -97,8 +97,8 @@ class NameTable {
   struct Hash : std::hash<std::string_view> {
     using is_transparent = void;
   };
-  // Each label of each line is looked up, and few are mentioned. Their size and last letter rule
-  // most of them out without a hash.
+  // Every label of every line is looked up, but stages use few of them. A name's size and last
+  // letter rule out most without hashing.
   static uint8_t outline_of(std::string_view name) {
     return name.empty() ? 0 : static_cast<uint8_t>(name.size() * 26 + name.back());
   }

@@ -9,12 +9,12 @@
 
 namespace alloy::loki::process {
 
-// Batches go side by side, and a flush goes alone. This class is thread-safe.
+// Batches may run concurrently, but a flush runs alone. This class is thread-safe.
 class FlushOrder {
  public:
   enum class Kind : unsigned char { batch, flush };
 
-  // A turn is held while stages and receivers run, and must not live across a co_await.
+  // This lock is held while stages and receivers run, and must not live across a co_await.
   class Turn {
    public:
     Turn(FlushOrder& order, Kind kind) : order_(order), kind_(kind) { order_.begin(kind_); }
@@ -28,7 +28,7 @@ class FlushOrder {
   };
 
  private:
-  // A receiver may wait for a thread that waits here, so the order is given up after this time.
+  // Flushes and batches stop waiting for each other after this time, since they might deadlock.
   static constexpr std::chrono::seconds wait_max{2};
 
   void begin(Kind kind) {
@@ -50,7 +50,7 @@ class FlushOrder {
   Mutex mutex_;
   ConditionVariable ended_;
   size_t batches_ GUARDED_BY(mutex_) = 0;
-  size_t flushes_ GUARDED_BY(mutex_) = 0;  // A flush that waits counts too, so it can't starve.
+  size_t flushes_ GUARDED_BY(mutex_) = 0;  // Includes waiting flushes, so they can't starve.
 };
 
 }  // namespace alloy::loki::process

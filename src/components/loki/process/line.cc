@@ -1,4 +1,4 @@
-// Labels of lines, and the series that they become.
+// Handles a log line's labels, and turns them into a series.
 #include "components/loki/process/line.h"
 
 #include <algorithm>
@@ -90,7 +90,7 @@ bool SeriesCache::has_labels(Entry& entry, std::span<const Label> labels) {
   return std::ranges::equal(looked_up_, labels);
 }
 
-// A new set mostly differs from the last one in a single value, so only that goes to the pool.
+// A label set mostly differs from the last in one value, so only changed labels are interned.
 SeriesRef SeriesCache::intern(std::span<const Label> labels) {
   const MemoryClaim::Shield shield;  // No exception may interrupt the label pool.
   LabelPool& pool = store_.pool();

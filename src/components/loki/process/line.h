@@ -18,13 +18,13 @@ namespace alloy::loki::process {
 // The labels of a line: those of its stream until a stage changes them.
 class LineLabels {
  public:
-  // `labels` are those of `base`, and stay valid with the line.
+  // Starts from `base`'s labels, given as `labels`, which must stay valid as long as the line.
   void reset(const Series* base, std::span<const Label> labels) {
     base_ = base;
     original_ = labels;
     is_changed_ = false;
   }
-  // Labels without a stream, which are copied.
+  // Sets labels that belong to no stream, by copying them.
   void assign(std::span<const Label> labels) {
     base_ = nullptr;
     changed_.assign(labels.begin(), labels.end());
@@ -38,12 +38,12 @@ class LineLabels {
   // Returns the line's original stream, or null if a stage has changed the labels.
   const Series* base() const { return is_changed_ ? nullptr : base_; }
   const Label* find(std::string_view name) const;
-  // Empty if there is no such label.
+  // Returns the label's value, or an empty text if there is no such label.
   std::string_view value(std::string_view name) const {
     const Label* label = find(name);
     return label == nullptr ? std::string_view() : label->value;
   }
-  // Both texts have to live as long as the line.
+  // `name` and `value` must live as long as the line.
   void set(std::string_view name, std::string_view value);
   void erase(std::string_view name);
   template <class Predicate>
@@ -92,9 +92,9 @@ class SeriesCache {
   const Series* find(std::span<const Label> labels, uint64_t hash);
   // The labels of a series as text; valid until the next trim().
   std::span<const Label> labels_of(const Series& series);
-  // Between batches: forgets everything once it has become too much.
+  // Clears the cache if it has grown too large. Call it between batches.
   void trim();
-  // The size of all labels that it remembers.
+  // Returns the size of all cached labels, in bytes.
   size_t bytes() const { return bytes_; }
   SeriesStore& store() { return store_; }
 

@@ -10,7 +10,7 @@ namespace alloy {
 // This is a thread-safe service.
 class OwnPageRoom {
  public:
-  // A limit of 0 means none.
+  // A `memory_limit` of 0 means no limit.
   explicit OwnPageRoom(uint64_t memory_limit)
       : bytes_max_(memory_limit == 0 ? UINT64_MAX : memory_limit / 2) {}
 

@@ -1,4 +1,4 @@
-// The stages of a loki.process, compiled: one behind the other, and at the end the batch's output.
+// The compiled stages of a loki.process, chained in order and ending in the batch's output.
 #pragma once
 
 #include <memory>
@@ -32,7 +32,7 @@ class StageChain {
 
 class Pipeline {
  public:
-  // The pipeline itself creates the objects that the names in the context refer to.
+  // Creates a pipeline, along with the objects that its stages' context refers to.
   static Result<std::unique_ptr<Pipeline>> create(std::span<const StageArguments> arguments,
                                                   MetricRegistry& metrics,
                                                   CustomMetrics& custom_metrics, Logger logger,

@@ -93,7 +93,7 @@ class Process final : public ComponentWith<Arguments, Exports> {
   std::shared_ptr<Event> wake_ = std::make_shared<Event>();
   std::shared_ptr<Processor> processor_;
   std::optional<Stages> stages_;
-  StopSource updated_;  // The next update requests a stop on this source.
+  StopSource updated_;  // Triggered by the next update of the arguments.
 };
 
 Process::Process(Options options)
@@ -108,7 +108,7 @@ Process::Process(Options options)
 Result<> Process::update(Arguments arguments) {
   Stages stages{.stages = std::move(arguments.stages)};
   std::unique_ptr<Pipeline> pipeline;
-  // Stages that stay as they are keep what they know.
+  // If the stages are unchanged, the pipeline and its state are kept.
   if (!stages_ || !equal(*stages_, stages)) {
     TRY(pipeline, Pipeline::create(stages.stages, options().metrics, custom_metrics_, logger(),
                                    store_, clock(), options().services.find<MemoryBudget>()));

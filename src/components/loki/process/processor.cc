@@ -15,14 +15,14 @@
 namespace alloy::loki::process {
 namespace {
 
-// With fewer batches, it isn't worth searching for those that no source will send again.
+// Below these limits, it isn't worth pruning the refused batches that no source will resend.
 constexpr size_t refused_few = 256;
 constexpr size_t refused_bytes_few = 4 << 20;
-// A source that is refused can't bring the next part of a line, so waiting for it doesn't count
-// until the source has had this long to go on.
+// A source that was refused can't send the next part of a line. So the wait for that part only
+// counts once the source has had this long to resume.
 constexpr Duration refusal_echo = std::chrono::seconds(2);
-// A source that stays away so long has probably given its batch up, or sent it elsewhere. If it
-// does come again, it repeats that batch.
+// A source that doesn't retry for this long has probably dropped its batch or sent it elsewhere. If
+// it does return, it repeats that batch.
 constexpr Duration retry_wait_max = std::chrono::minutes(5);
 
 // Tells the next component which lines of the source file each forwarded line consists of.
@@ -38,9 +38,9 @@ class PassingRun {
   PassingRun(const PassingRun&) = delete;
   PassingRun& operator=(const PassingRun&) = delete;
 
-  // Tells the run where the lines of its batch have come from, if that is known.
+  // Tells the next pipeline run where its batch's lines came from, if that is known.
   static void inform(Run& next) {
-    // The holds of earlier parts don't know of a later fan-out, whose other outputs keep the lines.
+    // Earlier held parts don't know of a later fan-out, whose other outputs keep the lines.
     if (current == nullptr || next.delivery == nullptr || next.delivery->is_shared() ||
         current->delivery_ != next.delivery.get())
       return;
@@ -112,7 +112,7 @@ bool Processor::send_held() {
 }
 
 void Processor::give_back() {
-  // The stages may work for long, and the other caches mustn't wait for them.
+  // Skips freeing if the stages are busy, so that the other caches needn't wait for them.
   if (!mutex_.try_lock()) return;
   const MutexLock lock(mutex_, std::adopt_lock);
   if (installed_ != nullptr) installed_->free.clear();
@@ -137,7 +137,7 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, Bat
         refused_.erase(found);
       }
     }
-    // The stages have seen these lines already.
+    // A retried batch has already passed the stages, so its stored output is sent again.
     if (refused != nullptr && !refused->of_batch.expired()) {
       auto result = send_again(*refused, batch.delivery);
       if (!result) refused->refusal = Refusal::of(result.error());
@@ -165,8 +165,8 @@ Result<> Processor::process(const LogBatch& batch, const Suspects& suspects, Bat
   {
     const MutexLock lock(mutex_);
     installed = installed_;
-    // The rest of a batch is only refused for lack of memory, since a reload would repeat all of
-    // it.
+    // Later parts of a batch are only refused for lack of memory, since a reload would repeat the
+    // whole batch.
     if (installed->pipeline->is_full() && (part == BatchPart::first || is_memory_tight()))
       return fail(name() + " holds back as many lines as it may", ErrorKind::full);
     if (auto refused = stays_apart ? flush_all(*installed, Admit::within_size) : nullptr) {
@@ -204,7 +204,7 @@ bool Processor::is_memory_tight() const {
 bool Processor::keeps_too_much() {
   if (!is_memory_tight()) return false;
   const MutexLock lock(refused_mutex_);
-  // Batches whose sources have given up mustn't keep new ones out.
+  // Refused batches that their sources no longer retry mustn't block new batches.
   if (clock_.steady() >= flushes_from_) return false;
   size_t bytes = 0;
   return std::ranges::any_of(refused_, [&](const auto& entry) {
@@ -224,13 +224,13 @@ Result<> Processor::send(Run& run, const LogBatch& batch, Holds holds) {
   auto result = pass_before(batch.delivery, out);
   if (result) return result;
   if (batch.delivery == nullptr) {
-    // The source won't resend a batch without a delivery, so lines held back earlier fail with it.
+    // A batch without a Delivery is never resent, so the lines held back earlier fail with it.
     if (out.delivery != nullptr) out.delivery->fail(Refusal::of(result.error()));
     return result;
   }
-  // A refused client may give up, or retry unrecognisably, while its lines are mixed with held
-  // ones. So the batch is taken, and the next one is refused before the stages see it. A batch from
-  // the source's disk always comes again, and mustn't hold up datagrams meanwhile.
+  // A refused client may give up, or retry unrecognisably, while its lines are mixed with buffered
+  // ones. So this batch is accepted, and the next is refused before the stages see it. A batch from
+  // the source's disk is always retried, and mustn't hold up datagrams meanwhile.
   const bool is_taken = holds == Holds::lines && is_storing(batch.delivery) &&
                         !batch.delivery->is_stored() && result.error().kind() == ErrorKind::full;
   remember(keep(out, is_taken ? nullptr : batch.delivery, result.error()));
@@ -292,7 +292,7 @@ bool Processor::drop_if_final(Refused& refused) const {
 }
 
 void Processor::remember(std::unique_ptr<Refused> refused) {
-  // The batch still comes again if another receiver of its source is full.
+  // Even dropped lines are remembered, since the batch is resent if another receiver is full.
   if (drop_if_final(*refused) && refused->of_batch.expired()) return;
   const MutexLock lock(refused_mutex_);
   const DeliveryPointer of_batch = refused->of_batch.lock();
@@ -311,7 +311,8 @@ void Processor::remember(std::unique_ptr<Refused> refused) {
 void Processor::forget_abandoned() {
   std::erase_if(refused_, [now = clock_.steady()](const auto& entry) {
     const Refused& refused = *entry.second;
-    // A joined delivery keeps that of the batch alive, and the sources of both waiting.
+    // A merged Delivery keeps the batch's own alive and both sources waiting, so it needs a
+    // timeout.
     const bool is_abandoned =
         refused.joined ? now >= refused.kept_until : refused.of_batch.expired();
     if (is_abandoned && refused.joined) refused.joined->fail(refused.refusal);
@@ -333,9 +334,9 @@ Result<> Processor::send_refused_flushes(const DeliveryPointer& waiting) {
   return {};
 }
 
-// Before a tenant change or a stop, refused lines may exceed a queue's size limit, or the source
-// would repeat a whole stored batch for one line. The result says whether later lines may do so
-// too, which they may not if they would overtake earlier ones.
+// Before a tenant change or a stop, resends refused lines even beyond a queue's size limit, or the
+// source would repeat a whole stored batch for one line. Returns whether later lines may exceed the
+// limit too; they may not if they would overtake earlier ones.
 Admit Processor::force_refused_flushes() {
   const MutexLock lock(refused_mutex_);
   for (; !refused_flushes_.empty(); refused_flushes_.erase(refused_flushes_.begin())) {
@@ -396,7 +397,8 @@ std::optional<SteadyTime> Processor::next_flush() {
   if (installed_ == nullptr || is_closed()) return std::nullopt;
   const auto next = installed_->pipeline->deadline();
   if (!next) return review;
-  // A line that comes or is refused now may have to go earlier than those that wait already.
+  // A line that arrives or is refused from now on may be due earlier than the lines already
+  // waiting.
   return std::min(*next,
                   clock_.steady() + std::min(*installed_->pipeline->wait_min(), refusal_echo));
 }
@@ -438,7 +440,7 @@ uint64_t Processor::close() {
   MutexLock lock(mutex_);
   const auto refused = installed_ == nullptr ? nullptr : flush_all(*installed_, admit);
   lock.unlock();
-  // Sources that wait for the delivery read refused lines again.
+  // Sources that wait for the acknowledgement read the refused lines again.
   if (refused != nullptr && refused->joined != nullptr) {
     refused->joined->fail(refused->refusal);
   } else if (refused != nullptr) {

@@ -62,7 +62,7 @@ class Processor final : public LinesRelay {
     int64_t read_at_ns = 0;
     size_t bytes = 0;
     uint64_t way = 0;   // Fan-outs use this id to know which receivers have the lines.
-    std::string owner;  // The key of the route on which they were refused.
+    std::string owner;  // The key of the route on which the lines were refused.
   };
 
   Result<> take_part(const LogBatch& batch, BatchPart part) override {
@@ -88,7 +88,7 @@ class Processor final : public LinesRelay {
   bool drop_if_final(Refused& refused) const;
   void remember(std::unique_ptr<Refused> refused);
   void forget_abandoned() REQUIRES(refused_mutex_);
-  // Passes on everything that is held back. Returns it if the receivers refuse it.
+  // Passes on all lines that stages have buffered. Returns them if the receivers refuse them.
   std::unique_ptr<Refused> flush_all(Installed& installed, Admit admit) REQUIRES(mutex_);
   void show(std::string_view direction, std::span<const LogEntry> entries) const;
 
@@ -106,10 +106,10 @@ class Processor final : public LinesRelay {
   std::optional<SteadyTime> announced_flush_ GUARDED_BY(mutex_);
 
   Mutex refused_mutex_;
-  // The key is the origin of the incoming delivery, and its way.
+  // The key is the incoming Delivery's origin() and way(), which identify a retried batch.
   std::map<std::pair<const Delivery*, uint64_t>, std::unique_ptr<Refused>> refused_
       GUARDED_BY(refused_mutex_);
-  size_t refused_many_ GUARDED_BY(refused_mutex_) = 0;  // The size that triggers a cleanup.
+  size_t refused_many_ GUARDED_BY(refused_mutex_) = 0;  // The map size that triggers a cleanup.
   std::vector<std::unique_ptr<Refused>> refused_flushes_ GUARDED_BY(refused_mutex_);
   SteadyTime flushes_from_ GUARDED_BY(refused_mutex_);
 };

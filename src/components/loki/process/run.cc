@@ -29,12 +29,12 @@ void Run::free_scratch() {
       *labels = finished_texts_.keep<Label>(copy_of(*labels, keep));
   }
   long_texts_.clear();
-  budget.charge_reading(scratch.bytes());  // Filling the scratch memory has taken time.
+  budget.charge_reading(scratch.bytes());  // Charge the time spent filling it.
   scratch.reset();
 }
 
-// A component in between may have dropped or changed lines, but keeps their order. A line that
-// isn't found, or that is from no file, holds the whole batch.
+// Finds where an entry came from. A component in between may drop or change lines, but not reorder
+// them. A line that isn't found, or is from no file, delays the whole batch's acknowledgement.
 LineOrigin Run::earlier_origin(const LogEntry& entry, size_t& cursor) const {
   const auto is_it = [&](const LogEntry& out) {
     return out.line.data() == entry.line.data() && out.timestamp_ns == entry.timestamp_ns;

@@ -57,15 +57,15 @@ class Run {
   SteadyTime steady() const { return clock_.steady(); }
   Clock& clock() { return clock_; }
 
-  // Returns a value as text. Many lines can share a long one, so each use of it is charged.
-  // Beyond the budget there is none, which ends the work of any loop over names.
+  // Returns a value as text, and charges the budget for each use, as many lines can share a long
+  // value. Returns nothing once the budget is exceeded, which ends any loop over names.
   std::optional<std::string_view> read(const ExtractedValue& value) {
     if (budget.is_exceeded()) return std::nullopt;
     if (value.is_text()) budget.charge_reading(value.raw_text().size());
     return value.as_text(scratch);
   }
 
-  // Runs the stages for some lines, so that a crash counts against these and no others.
+  // Runs the stages for some lines, so that a crash is blamed on those lines only.
   void work_for(Suspects of_lines, auto work) {
     all_suspects.add(of_lines);
     std::swap(suspects, of_lines);
@@ -78,7 +78,7 @@ class Run {
     origin = earlier == nullptr ? LineOrigin{.line = entry.line} : earlier_origin(entry, cursor);
   }
 
-  // Another line, for stages that make lines; gives it back when it is destroyed.
+  // Lends a spare Line to a stage that creates lines, and returns it on destruction.
   class BorrowedLine {
    public:
     explicit BorrowedLine(Run& run) : run_(run) {
@@ -100,27 +100,27 @@ class Run {
   BatchBudget budget{scratch};
   uint64_t too_costly = 0;  // The lines that were dropped because of the budget.
   SeriesCache series;
-  std::vector<LogEntry> out;  // The lines that have come through.
-  // Each line of `out` has an origin, so that the next component can hold back a single one.
+  std::vector<LogEntry> out;  // The lines that have passed all stages.
+  // Where a line of `out` came from, so that the next component can hold back a single line.
   struct OutOrigin {
     std::string_view line;
     size_t parts_end = 0;  // The end of the line's parts in `out_parts`.
   };
   std::vector<OutOrigin> out_origins;
   std::vector<DeliveryPointer> out_parts;
-  const Run* earlier = nullptr;  // The batch consists of lines that this run has put out.
+  const Run* earlier = nullptr;  // The earlier Run whose output this batch consists of, if any.
   // Line origins refer to the batch with this delivery, as the first component received it.
   const DeliveryPointer* source_delivery = &delivery;
   DeliveryPointer delivery;               // The delivery of the batch.
-  std::vector<DeliveryPointer> released;  // The deliveries of lines that were held back earlier.
-  Suspects suspects;                      // The work that brought the current line.
-  Suspects all_suspects;                  // The work that brought the lines of `out`.
+  std::vector<DeliveryPointer> released;  // Acknowledgements of lines held back earlier.
+  Suspects suspects;                      // Blamed if the current line causes a crash.
+  Suspects all_suspects;                  // The work to blame if the lines in `out` cause a crash.
   LineOrigin origin;                      // The origin of the current line.
   uint64_t series_uid = 0;                // The id of the current line's original labels.
-  // In a flush, an earlier stage has kept lines for later, of which the oldest came at this time.
+  // During a flush, the arrival time of the oldest line that an earlier stage still holds.
   std::optional<SteadyTime> delayed_since;
   bool is_held_up = false;  // In a flush, the receivers have just refused a batch.
-  bool is_copy = false;     // These lines are counted on another pass.
+  bool is_copy = false;     // These lines are copies, and are counted elsewhere.
 
  private:
   friend class HeldLine;

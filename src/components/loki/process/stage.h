@@ -30,7 +30,8 @@ struct StageContext {
   SeriesStore& store;
   Clock& clock;
   MemoryBudget* memory = nullptr;
-  // A trial limits its templates, and puts a check behind each stage, also within `match`.
+  // A test run from the web UI limits templates, and adds a check after each stage, even in
+  // `match`.
   go_template::Allowance* allowance = nullptr;
   std::function<std::unique_ptr<Stage>()> make_check = nullptr;
   std::string selectors = {};                     // The selectors of the enclosing `match` stages.
@@ -79,17 +80,17 @@ class Stage {
     next_ = &next;
     holds_lines_ = wait_min().has_value();
   }
-  // A stage needs this before it can note input that it couldn't use.
+  // Must be called before a stage can report input that it couldn't use.
   void report_to(const StageContext& context) {
     registry_ = &context.metrics;
     unmatched_logger_ = context.logger;
   }
 
-  // Lets go of lines that are held back and whose time has come; of all of them at the end.
+  // Releases the held lines that are due, which is all of them if `now` is the maximum time.
   virtual void flush(SteadyTime /*now*/, Run& /*run*/) {}
   // Returns the time at which flush() has something to do, or none.
   virtual std::optional<SteadyTime> deadline() const { return std::nullopt; }
-  // The shortest time between a line and the deadline that it causes.
+  // Returns the shortest time that the stage waits before it flushes a held line.
   virtual std::optional<Duration> wait_min() const { return std::nullopt; }
   // Tells whether so many lines are held back that no more can be accepted.
   virtual bool is_full() const { return false; }

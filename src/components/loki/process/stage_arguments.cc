@@ -4,7 +4,7 @@
 namespace alloy::loki::process {
 namespace {
 
-// Makes the first of several stages that is given.
+// Creates the first of the optional stages that is set.
 template <class... Stages>
 Result<StagePointer> make_first(StageContext& context, const std::optional<Stages>&... stages) {
   Result<StagePointer> made = fail("a stage block without a stage");

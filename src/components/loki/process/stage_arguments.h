@@ -30,7 +30,7 @@ struct MatchArguments {
   std::vector<FieldError> check_strictly() const;
 };
 
-// Exactly one of them is given.
+// The arguments of one stage. Exactly one member is set.
 struct StageArguments {
   std::optional<CriArguments> cri;
   std::optional<DecolorizeArguments> decolorize;
@@ -116,7 +116,7 @@ constexpr Fields<5> MatchArguments::schema() {
 }
 
 Result<StagePointer> make_stage(const MatchArguments& arguments, StageContext& context);
-// Makes the one that is given.
+// Creates the stage whose block is set in the arguments.
 Result<StagePointer> make_stage(const StageArguments& arguments, StageContext& context);
 
 }  // namespace alloy::loki::process

@@ -11,8 +11,8 @@ namespace {
 // Anyone who can open the pages may try any stages, so there must be limits.
 constexpr size_t stages_max = 100;
 constexpr size_t bytes_max = 16 << 20;
-// A line with its labels and extracted values may grow to this, or to a multiple of the longest
-// one.
+// A line with its labels and extracted values may grow to this size, or to a multiple of the
+// longest input line.
 constexpr size_t line_bytes_usual = 256 << 10;
 constexpr size_t line_growth_max = 4;
 constexpr size_t json_bytes_max = 128 << 20;
@@ -24,7 +24,7 @@ constexpr size_t list_size_max = 1000;
 constexpr size_t fields_max = 4000;
 constexpr size_t selector_bytes_max = 2 << 10;
 
-// Expressions can make far longer lists than the text has room for.
+// Tells whether a list is too long. A short expression can generate a very long list.
 bool has_long_list(const Value& value) {
   if (value.is_object()) {
     const auto members = value.as_object()->members();
@@ -73,7 +73,7 @@ struct TrialRecord {
   SteadyTime end;
   size_t line_bytes_max = 0;
   size_t bytes = 0;
-  bool is_over = false;  // There was too much to do or to show.
+  bool is_over = false;  // The trial has hit its time or size limit.
 
   bool may_go_on(const Line& line, SteadyTime now) {
     size_t size = line.text.size();

@@ -142,7 +142,7 @@ std::vector<Finding> Detector::apply(const Rule& rule, std::string_view text) co
         ++matches > findings_max(text) ? match : line_of(text, match, place.last_break);
     if (::memmem(line.data(), line.size(), allow_mark.data(), allow_mark.size()) != nullptr) return;
     std::string_view secret = match;
-    // The groups are those of the match alone, without what stands around it.
+    // Capture groups are searched in the matched text alone, without its surroundings.
     if (groups.size() > 1 && rule.expression->search(match, groups)) {
       const auto first = std::ranges::find_if(
           groups.begin() + 1, groups.end(), [](std::string_view group) { return !group.empty(); });
@@ -173,7 +173,7 @@ void Detector::keep_accompanied(const Rule& rule, std::string_view text,
   for (const RequiredRule& required : rule.required) {
     const auto other = std::ranges::find(rules_.rules, required.id, &Rule::id);
     const auto others = other == rules_.rules.end() ? std::vector<Finding>() : apply(*other, text);
-    // There are too many pairs to compare, and hiding too much is the smaller harm.
+    // With too many findings to compare, all are kept, since hiding too much is the smaller harm.
     if (std::max(findings.size(), others.size()) > findings_max(text)) continue;
     const auto is_near = [&](const Finding& one, const Finding& another) {
       return (!required.lines || std::abs(one.line - another.line) <= *required.lines) &&

@@ -18,20 +18,20 @@ struct Finding {
   int64_t column = 0;
 };
 
-// Each secret costs a pass through its line, so a line with more of them has to be hidden as a
-// whole.
+// Returns how many secrets are masked one by one. Each costs a scan of the line, so a line with
+// more is hidden as a whole.
 size_t findings_max(std::string_view line);
 
 class Detector {
  public:
   explicit Detector(RuleSet rules);
 
-  // The secrets of a line, by rule. `is_late` is asked between rules, and ends the search.
+  // Returns a line's secrets, rule by rule. The search ends between rules if `is_late` says so.
   std::vector<Finding> find(std::string_view line, const std::function<bool()>& is_late) const;
 
  private:
   std::vector<Finding> apply(const Rule& rule, std::string_view text) const;
-  // Leaves out findings whose rule requires others that have found nothing near by.
+  // Drops findings if the other rules that their rule requires have found nothing nearby.
   void keep_accompanied(const Rule& rule, std::string_view text,
                         std::vector<Finding>& findings) const;
 

@@ -1,4 +1,4 @@
-// From TOML to rules.
+// Parses the rules for finding secrets from TOML.
 #include "components/loki/secretfilter/rules.h"
 
 #include <algorithm>
@@ -269,7 +269,7 @@ bool Allowlist::allows(std::string_view secret, std::string_view match,
 bool Rule::is_of_lines() const {
   if (!expression) return false;
   if (path.empty()) return true;
-  // A line counts as a file without a name.
+  // A rule's path pattern applies to log lines only if it matches an empty file name.
   const auto name = SearchExpression::create(path);
   return name && name->matches("");
 }

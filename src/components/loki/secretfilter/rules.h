@@ -20,17 +20,17 @@ struct Allowlist {
   std::vector<SearchExpression> expressions;
   std::vector<std::string> stopwords;  // The words are in lower case.
   Target target = Target::secret;
-  bool needs_all = false;             // All kinds of conditions must match.
-  bool is_of_files = false;           // The list also names paths or commits, which lines lack.
-  std::vector<std::string> rule_ids;  // For global ones: the affected rules; empty means all.
+  bool needs_all = false;    // All kinds of conditions must match.
+  bool is_of_files = false;  // It also has conditions on paths or commits, which lines lack.
+  std::vector<std::string> rule_ids;  // The rules that a global list affects; empty means all.
 
   bool allows(std::string_view secret, std::string_view match, std::string_view line) const;
 };
 
-// Another rule that has to find something, too, perhaps near by.
+// Another rule that must match too, optionally within a given distance.
 struct RequiredRule {
   std::string id;
-  std::optional<int64_t> lines;    // The maximum distance in lines.
+  std::optional<int64_t> lines;    // The maximum distance between both findings, in lines.
   std::optional<int64_t> columns;  // The maximum distance in columns.
 };
 

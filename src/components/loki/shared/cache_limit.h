@@ -28,7 +28,7 @@ class CacheLimit {
 
   size_t size_max_;
   size_t hits_ = 0;
-  int small_rounds_ = 0;  // The cache stays small until it has been emptied so many more times.
+  int small_rounds_ = 0;  // The cache stays small until it has been emptied this many more times.
 };
 
 }  // namespace alloy::loki

@@ -25,22 +25,24 @@ class ContainerRoom {
     room_.keep_places(containers_of_node);
   }
 
-  // Begins a pass over the wanted containers that have no reader. `present` others have one.
+  // Begins admitting the wanted containers that have no reader. `present` counts those with one.
   void begin(size_t present);
   // Returns since when the container has been wanted, or nothing if it has to wait.
   std::optional<SteadyTime> admit(const std::string& container);
-  // Counts the containers that have gone while they waited, except for those that `is_read`.
+  // Counts the containers that vanished while waiting to be read, unless `is_read` is true for
+  // them.
   void end(const std::function<bool(const std::string& container)>& is_read);
-  // Waits until the targets have changed or there is room for a pass. Returns false at a stop.
+  // Waits until targets change or memory is free for waiting containers. Returns false at a stop.
   Task<bool> await_pass(Event* changed, StopToken stop);
-  // Tells whether containers wait. Any thread may ask.
+  // Tells whether containers wait for memory. It is thread-safe.
   bool is_short() const { return reported_ > 0; }
 
  private:
-  // The memory per reader. An idle one takes a fifth; a backlog or own TLS session takes all.
+  // The memory per reader. An idle one uses a fifth; one with a backlog or its own TLS session,
+  // all.
   static constexpr size_t reader_bytes = 256 << 10;
-  // A node has up to 110 pods by default. Their logs are worth more than the memory of their
-  // readers, and under a small limit the program's own code could keep them out for good.
+  // A node has up to 110 pods by default. Their logs are worth their readers' memory, so room is
+  // kept for this many. Under a small limit, the program's own code could otherwise keep them out.
   static constexpr size_t containers_of_node = 256;
   struct Waiting {
     SteadyTime since;

@@ -24,7 +24,7 @@ constexpr Duration answer_time = 50ms;
 struct Forwarder::Attempt {
   std::weak_ptr<Delivery> delivery;
   std::shared_ptr<const CrashNote> note;  // Only set for a batch from a file.
-  std::string owner;                      // The batch was offered on this route.
+  std::string owner;                      // The key of the route that the batch was sent on.
   Event settled;
   Mutex mutex;
   std::optional<Delivery::Settlement> settlement GUARDED_BY(mutex);
@@ -34,7 +34,8 @@ struct Forwarder::Attempt {
     const MutexLock lock(mutex);
     return settlement;
   }
-  // Sets the file whose fate the delivery's outcome decides. Returns false if it has already ended.
+  // Sets the number of the stored file that awaits the batch's outcome. Returns false if the
+  // outcome is already known.
   bool set_number(std::optional<uint64_t> next) {
     const MutexLock lock(mutex);
     if (!settlement) number = next;
@@ -53,7 +54,7 @@ struct Forwarder::Attempt {
   }
 };
 
-// An attempt whose delivery some receivers may know already.
+// An attempt to forward a batch, whose acknowledgement some receivers may already know.
 struct Forwarder::Handover {
   std::shared_ptr<Attempt> attempt;
   DeliveryPointer delivery;
@@ -114,15 +115,15 @@ DeliveryPointer Forwarder::make_delivery(const std::shared_ptr<Forwarder>& self,
 
 Forwarder::Handover Forwarder::begin_handover(const std::shared_ptr<Forwarder>& self,
                                               std::shared_ptr<void>* kept, bool has_client) {
-  // A delivery that has failed meanwhile would fail the next attempt too. And one that a writer has
-  // taken for its former tenant would never be offered to the new one.
+  // The last Delivery isn't reused if it has failed, since the next attempt would fail too, or if a
+  // writer accepted it for its former tenant, since the new tenant would never get it.
   if (const auto last =
           std::static_pointer_cast<Handover>(kept ? std::exchange(*kept, nullptr) : nullptr);
       last && !last->delivery->has_failed() && !self->route_.replaces(last->attempt->owner))
     return std::move(*last);
   Handover handover{.attempt = std::make_shared<Attempt>()};
   handover.delivery = make_delivery(self, handover.attempt);
-  // Otherwise, one output that fails would make all others get the batch again and again.
+  // Without mark_stored(), one failing output would make all others get the batch repeatedly.
   if (!has_client) handover.delivery->mark_stored();
   return handover;
 }
@@ -144,7 +145,7 @@ void Forwarder::note_lost(uint64_t number) {
   has_lost_.notify();
 }
 
-// Stores a batch that nobody has taken. Then run() treats it like any other held batch.
+// Stores a batch that no receiver has accepted. run() then sends it like any other stored batch.
 Result<> Forwarder::leave_to(std::string owner, std::span<const LogEntry> entries) {
   TRY(const uint64_t number, held_.add({std::move(owner), write_held_batch(entries, store_)}));
   note_lost(number);
@@ -195,7 +196,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
     Result<> result = self->has_lines_set_aside(route)
                           ? fail("earlier lines wait for receivers", ErrorKind::full)
                           : self->offer(read_for, {entries, delivery, read_at_ns, has_waited});
-    // A client that is refused would hold back its later data, and repeat this to working backends.
+    // The queue's limit is waived: a refused client would stall, and resend to working backends.
     if (!result && result.error().kind() == ErrorKind::full &&
         delivery->admit() == Admit::within_size && delivery->has_moving_queue()) {
       delivery->set_admit(Admit::beyond_size);
@@ -219,7 +220,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
       const auto settled = attempt->get_settlement();
       if (!settled) co_return fail("not durable in time", ErrorKind::timeout);
       if (settled->outcome == Delivery::Outcome::delivered) co_return result;
-      // It has been counted, and would be refused again. Only a client has to hear of it.
+      // A permanently refused batch has been counted and isn't retried. Only a client is told.
       if (settled->refusal.is_permanent)
         co_return has_client ? fail(settled->refusal.message, ErrorKind::invalid) : result;
       result = fail("it was lost on its way");
@@ -249,7 +250,7 @@ Task<Result<>> Forwarder::deliver_or_keep(std::shared_ptr<Forwarder> self,
                                   [&] { return self->leave_to(self->route_.key(), entries); });
 }
 
-// Tells whether the route has brought back a destination whose lines have been set aside.
+// Tells whether the route again leads to a destination whose lines were set aside on disk.
 bool Forwarder::has_lines_set_aside(const std::string& route) {
   const MutexLock lock(mutex_);
   return std::ranges::any_of(awaited_owners_, [&](const std::string& owner) {
@@ -347,7 +348,7 @@ Task<> Forwarder::run(std::shared_ptr<Forwarder> self, StopToken stop) {
     if (const MutexLock lock(self->mutex_); !stop.stop_requested())
       self->awaited_owners_ = self->absent_owners_;
     self->begun_.request_stop();
-    // Nothing tells a source when a writer behind it gets its tenant back.
+    // Poll while a tenant is missing, since a source isn't notified when a writer gets it back.
     if (self->absent_owners_.empty() && co_await self->has_lost_.wait(stop) == Wake::stopped) break;
     // Pause first, since the receiver that has just lost the lines may lose them again.
     if (co_await self->clock_.sleep(offer_pause_max, stop) == Wake::stopped) break;

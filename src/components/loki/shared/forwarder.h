@@ -21,7 +21,7 @@ struct BatchOrigin {
   const outgoing::ReaderRoute* reader = nullptr;
   // A client has pushed the lines, so they don't wait for a reload. A timeout implies this.
   bool is_pushed = false;
-  // A refused batch leaves its delivery here, for a client that sends the same lines again.
+  // A refused batch leaves its Delivery here, for a client that sends the same lines again.
   std::shared_ptr<void>* kept = nullptr;
 };
 
@@ -77,16 +77,16 @@ class Forwarder final {
   const Logger logger_;
   MetricRegistry& metrics_;
   SeriesStore& store_;
-  outgoing::StoredData* const stored_;  // If it is null, no CrashNote watches the batches.
+  outgoing::StoredData* const stored_;  // If null, crashes aren't traced to batches.
   outgoing::SourceRoute route_;
   incoming::HeldFiles held_;
-  // Only create() sets these two.
+  // Only create() sets the next two members.
   std::string component_id_;
   uint64_t growth_bytes_max_ = 64 << 20;
-  // Only run() uses these two.
+  // Only run() uses the next two members.
   uint64_t harmful_bytes_ = 0;
   std::set<std::string> absent_owners_;
-  StopSource begun_;  // A stop request signals that an earlier run's batches are taken.
+  StopSource begun_;  // Stopped once batches from before a restart are passed on.
   Event has_lost_;
   Mutex mutex_;
   std::set<uint64_t> lost_ GUARDED_BY(mutex_);

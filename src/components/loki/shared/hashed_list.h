@@ -46,7 +46,7 @@ class HashedList {
     uint32_t number = 0;  // The element's index plus one, or 0 in a free slot.
   };
 
-  // All bits count, so plain numbers can serve as hashes.
+  // Mixes all bits of the hash into the tag, so plain numbers can serve as hashes.
   static uint32_t tag_of(uint64_t hash) {
     return static_cast<uint32_t>(hash * 0x9e3779b97f4a7c15 >> 32);
   }

@@ -37,8 +37,8 @@ struct HttpSourceResult {
   int status = 204;
   std::string error;  // The error, which can concern only a part of the request.
   std::string body;   // The body of the response if there was no error.
-  // The sum of the times that the client has sent, or 0. It tells a request that comes again from
-  // one with equal lines.
+  // The sum of the request's timestamps, or 0. It distinguishes a retried request from a new one
+  // with equal lines.
   uint64_t sent_times = 0;
 };
 

@@ -36,8 +36,8 @@ class LinesRelay : public LogsRelay,
   Result<> take(const LogBatch& batch) final;
   // A large batch comes in parts (signals/log_parts.h).
   virtual Result<> take_part(const LogBatch& batch, BatchPart part) = 0;
-  // Passes on all lines that it holds back, because another tenant or account is about to take the
-  // place of one. Returns whether there were any. It is called on any thread.
+  // Flushes all held lines, because the destination's tenant or account is about to change. Returns
+  // whether there were any. It may be called on any thread.
   virtual bool send_held() = 0;
 
   outgoing::StoredData* const stored_;  // This service may be null.

@@ -16,7 +16,7 @@ class LiveLogs {
   explicit LiveLogs(const Options& options)
       : channel_(options.services.find<LiveDebugging>(), options.global_id()) {}
 
-  // Fast if there are no watchers. Tells whether a watcher counts, and whether one reads.
+  // These tell whether live debugging has a watcher, and whether one reads lines. Fast if none.
   bool is_watched() const { return channel_.is_watched(); }
   bool is_read() const { return channel_.is_read(); }
 

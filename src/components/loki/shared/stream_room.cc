@@ -14,7 +14,7 @@ constexpr uint64_t turns_min = 2;
 constexpr size_t unread_bytes_min = size_t{8} << 10;
 // Nearly every read ends within a line, so only longer unfinished lines are counted.
 constexpr size_t counted_open_bytes_min = 16 << 10;
-// A line that is complete in the log arrives much sooner. Others may stay unfinished for a minute.
+// A finished log line arrives much sooner than this. An unfinished one may take a minute.
 constexpr Duration stuck_after = 2s;
 constexpr Duration look_interval = 100ms;
 
@@ -56,7 +56,7 @@ Task<> StreamRoom::Seat::admit(size_t bytes, StopToken stop) {
       const MutexLock lock(room_.mutex_);
       std::list<Seat*>& waiting = room_.waiting_;
       if (!is_queued) waiting.push_back(this);
-      // A seat with a turn skips the queue, since those ahead may be waiting for its line to end.
+      // A stream allowed to finish its open line skips the queue, as those ahead may wait for that.
       if (has_turn_ || stop.stop_requested() || (waiting.front() == this && may_read())) {
         waiting.erase(std::ranges::find(waiting, this));
         if (!waiting.empty()) waiting.front()->is_first_.notify();
@@ -84,7 +84,7 @@ bool StreamRoom::Seat::may_read() {
     room_.last_turn_at_ = now;
     return has_turn_ = true;
   }
-  // A turn that waits for the receivers isn't stuck.
+  // A reader that only waits for the next components doesn't count as stuck.
   has_passed_turns_ = room_.delivering_turns_ == 0 && now >= room_.last_turn_at_ + stuck_after;
   return has_passed_turns_;
 }
@@ -100,7 +100,7 @@ bool StreamRoom::Seat::keep(size_t open_bytes) {
 void StreamRoom::Seat::release(size_t open_bytes) {
   if (has_turn_ && in_hand_bytes_ > 0) {
     --room_.delivering_turns_;
-    // After a long wait for the receivers, the line gets its time again.
+    // After a long wait for the receivers, the timeout for an unfinished line restarts.
     if (const SteadyTime now = room_.clock_.steady(); now - admitted_at_ > stuck_after / 2)
       room_.last_turn_at_ = now;
   }

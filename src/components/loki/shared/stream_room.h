@@ -17,13 +17,13 @@ namespace alloy::loki {
 // The class is thread-safe, and must outlive its seats. Without a memory limit, nobody waits.
 class StreamRoom {
  public:
-  // An answer may be ahead of its reader by this much until its seat allows more.
-  // Returns the stream for one container's log. It begins with the smallest buffers.
+  // Returns the stream for one container's log. It has the smallest buffers until its Seat, a share
+  // of the memory, allows more.
   static std::shared_ptr<net::AnswerStream> make_stream();
 
   StreamRoom(const MemoryBudget* memory, Clock& clock, size_t unread_bytes_max = 1 << 20);
 
-  // The share of the room that one log response uses.
+  // One log response's share of the memory for buffers.
   class Seat {
    public:
     Seat(StreamRoom& room, net::AnswerStream& stream);
@@ -36,7 +36,8 @@ class StreamRoom {
     // Call this after the bytes were passed on, except for the `open_bytes` of unfinished lines.
     // Returns false if the reader has to pass those on as a partial line.
     [[nodiscard]] bool keep(size_t open_bytes);
-    // Returns a later time if the seat has just waited, since the rest of a line couldn't come.
+    // Extends a line's deadline if the reader has just waited for memory, and couldn't read the
+    // rest.
     SteadyTime postpone(SteadyTime due) const { return std::max(due, patient_until_); }
 
    private:
@@ -49,7 +50,7 @@ class StreamRoom {
     size_t in_hand_bytes_ = 0;
     size_t open_bytes_ = 0;
     bool has_turn_ = false;
-    bool has_passed_turns_ = false;  // The seat has read without the turn that it needed.
+    bool has_passed_turns_ = false;  // The reader has read although it got no turn.
     SteadyTime admitted_at_;
     SteadyTime patient_until_ = SteadyTime::min();
   };
@@ -57,7 +58,7 @@ class StreamRoom {
  private:
   size_t unread_bytes_per_seat() const REQUIRES(mutex_);
 
-  // The limit for each of: unread bytes, bytes being delivered, unfinished lines.
+  // This limit applies separately to unread bytes, bytes being delivered and unfinished lines.
   const uint64_t share_bytes_;
   const size_t unread_bytes_max_;
   Clock& clock_;
@@ -66,10 +67,10 @@ class StreamRoom {
   size_t seats_ GUARDED_BY(mutex_) = 0;
   size_t in_hand_bytes_ GUARDED_BY(mutex_) = 0;
   size_t open_bytes_ GUARDED_BY(mutex_) = 0;
-  // While open lines fill their share, only a seat with a turn reads, until its line has ended.
+  // While unfinished lines fill their memory share, a reader needs a turn until its line has ended.
   size_t free_turns_ GUARDED_BY(mutex_);
   size_t delivering_turns_ GUARDED_BY(mutex_) = 0;
-  SteadyTime last_turn_at_ GUARDED_BY(mutex_);  // When a turn last began.
+  SteadyTime last_turn_at_ GUARDED_BY(mutex_);  // When a reader last got its turn.
 };
 
 }  // namespace alloy::loki

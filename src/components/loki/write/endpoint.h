@@ -1,4 +1,4 @@
-// One endpoint of loki.write: what its arguments mean, and what becomes of its requests.
+// Interprets the arguments of one loki.write endpoint, and handles its requests' outcomes.
 #pragma once
 
 #include <memory>
@@ -20,7 +20,7 @@ struct EndpointPlan {
   outgoing::EndpointIdentity identity;
   std::string host;  // The name in metrics and logs.
   EncodingSettings settings;
-  std::shared_ptr<outgoing::Destination> destination;  // Its observer isn't set yet.
+  std::shared_ptr<outgoing::Destination> destination;  // The destination has no observer yet.
 };
 
 // Fails if the endpoint's arguments can't be honoured.

@@ -63,7 +63,7 @@ class EndpointMetrics {
     SteadyTime used_at;
   };
   static size_t tenants_max();
-  // Fewer tenants than this are harmless and stay.
+  // With fewer tenants than this, the metrics of idle tenants are kept.
   static constexpr size_t tenants_kept = 100;
   static constexpr Duration silence_max = 1h;
 

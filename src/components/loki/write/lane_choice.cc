@@ -17,7 +17,7 @@ void LaneChoice::note_full_request(size_t streams, const Backlog& backlog, Stead
   const auto useful =
       static_cast<size_t>(backlog.answer_time.value_or(assumed_answer_time) / fill_time);
   if (lanes_ <= 2 * useful) needed_at_ = now;
-  // More lanes can't divide a single stream.
+  // More parallel lanes are useless for a single stream, which can't be divided.
   if (streams < 2 || ++full_requests_ < lanes_) return;
   if (backlog.requests <= everyday_requests_max + lanes_) return;
   if (lanes_ >= useful || lanes_ == lanes_max) return;

@@ -124,8 +124,8 @@ PushRequest& Outbox::request_of(const Stream& stream) {
   if (stream.tenant->lanes.empty()) {  // The tenant's first request creates its metrics.
     for (const Member& member : members_) member.metrics->tenant(stream.tenant->name);
   }
-  // Stream numbers fill the lanes evenly, and the fullest lane sets the rate. Configured lanes
-  // continue after a restart, when only the hash still maps a stream to the same lane.
+  // Stream numbers fill the parallel lanes evenly, and the fullest lane limits the rate. A
+  // configured lane count needs the hash instead, which keeps a stream in its lane across restarts.
   const uint64_t key = settings_.lanes == 0 ? stream.number : stream.hash;
   return static_cast<PushRequest&>(find(stream.tenant, key));
 }
@@ -188,7 +188,7 @@ void Outbox::count_dropped(const Stream& stream, std::string_view reason, const 
 }
 
 void Outbox::sweep() {
-  // A stream may come back with another number, and so in another lane.
+  // A swept stream may return with another number, and so in another sending lane.
   if (settings_.lanes == 0) begin_generation();
   for (const auto& request : open_requests()) seal(*request);
   streams_.sweep();

@@ -68,7 +68,7 @@ class Outbox final : public outgoing::Outbox {
   std::vector<Member> members_ GUARDED_BY(mutex_);
   Streams streams_ GUARDED_BY(mutex_);
   LaneChoice lane_choice_ GUARDED_BY(mutex_);
-  // Scratch of a batch: its streams, and the next entry of the same stream.
+  // Working memory for a batch: its streams, and for each entry the next one of the same stream.
   uint64_t batch_number_ GUARDED_BY(mutex_) = 0;
   std::vector<Stream*> streams_of_batch_ GUARDED_BY(mutex_);
   std::vector<uint32_t> next_ GUARDED_BY(mutex_);

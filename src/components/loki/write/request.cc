@@ -18,7 +18,7 @@ uint64_t next_number() {
   return ++last;
 }
 
-// The record of a request, in memory that may be larger.
+// Compresses a request into a queue record, which lies in the possibly larger `space`.
 std::string_view pack(std::string_view tenant, std::string_view request, std::string& space) {
   const size_t head = outgoing::envelope_size(tenant);
   const size_t size_max = head + wire::compressed_logs_bytes_max(request.size());
@@ -207,7 +207,8 @@ outgoing::Pack PushRequest::finish() {
                                                  outgoing::PackingSpace& space) mutable {
     const std::string_view text(bytes.data(), bytes.size());
     const Envelope record = open_envelope(text);
-    // A borrowed request keeps the packing buffer, so only the payload is put there.
+    // Only the payload goes into the compression buffer, since a request that the log borrows keeps
+    // it.
     const std::string merged = is_whole ? std::string() : merge(text, std::move(pieces));
     const std::string_view request = is_whole ? record.request : merged;
     const std::string_view payload = pack(record.tenant, request, space.packed);

@@ -10,7 +10,7 @@ namespace alloy::loki::write {
 
 size_t size_of(const LogEntry& entry) {
   size_t size = entry.line.size();
-  // Grafana Alloy's Label::Size() is that of the message: two bytes more for each text.
+  // Grafana Alloy counts a label's protobuf size: two extra bytes each for name and value.
   for (const Label& label : entry.structured_metadata)
     size += label.name.size() + label.value.size() + 4;
   return size;
@@ -78,7 +78,7 @@ const outgoing::TenantPointer& Streams::use_tenant(std::string_view name) {
 }
 
 uint64_t Streams::number_of(uint64_t hash) {
-  // Beyond so many streams, hashes fill the lanes evenly too.
+  // Beyond this many streams, hashes spread them over the parallel lanes as evenly as numbers.
   constexpr size_t numbered_max = 2'500;
   const auto* known = numbers_.find(hash, [&](const Numbered& each) { return each.hash == hash; });
   if (known != nullptr) return known->number;

@@ -28,7 +28,7 @@ struct Stream {
   bool is_refusal_told = false;
   std::string_view labels;  // The labels as text: {job="x"}.
   uint64_t hash = 0;        // The hash of the tenant and the labels.
-  // The first streams since a sweep are numbered in turn. Later ones have their hash here.
+  // The first streams after a cleanup are numbered consecutively. Later ones use their hash.
   uint64_t number = 0;
   // Working state of the outbox: the open request that has this stream, the stream's number there,
   // and the list of its entries in the current batch.

@@ -23,7 +23,7 @@ struct OutgoingRequest {
   std::string_view method = "POST";
   std::string_view url;
   std::string_view body;
-  const otlp::ClientContext* client = nullptr;  // Whose telemetry it carries, if known.
+  const otlp::ClientContext* client = nullptr;  // The telemetry's original sender, if known.
 };
 
 class AuthHandler {
@@ -34,7 +34,7 @@ class AuthHandler {
 
   virtual bool serves_clients() const { return false; }
   virtual bool serves_servers() const { return false; }
-  // Tells whether it also supports gRPC calls.
+  // Tells whether the handler can also authenticate gRPC calls.
   virtual bool serves_grpc() const { return true; }
   // Tells whether its credentials require an encrypted gRPC connection.
   virtual bool needs_transport_security() const { return false; }

@@ -33,7 +33,7 @@ Histogram& call_durations(MetricRegistry& metrics, std::string_view side, Metric
 }
 
 struct MeasuredMethod {
-  // A series appears with its first call. That of successes is looked up only once.
+  // A status code's series is created on first use. The series for success is cached.
   Histogram& durations_of(std::string_view name, net::grpc::Code code) {
     if (code != net::grpc::Code::ok)
       return call_durations(metrics, "server", labels_of_call(name, code));

@@ -26,7 +26,8 @@ class ClientCalls {
  private:
   MetricRegistry& metrics_;
   Mutex mutex_;
-  std::map<MetricLabels, std::set<MetricLabels>> series_ GUARDED_BY(mutex_);  // Keyed by server.
+  // Label sets by server.
+  std::map<MetricLabels, std::set<MetricLabels>> series_ GUARDED_BY(mutex_);
 };
 
 // Wraps the handler of a gRPC method to measure each call. `metrics` must outlive the calls.

@@ -103,7 +103,7 @@ std::vector<ConsumerPointer> as_branches(std::vector<ConsumerPointer>& consumers
   return branches;
 }
 
-// What the source of a batch keeps from one attempt to the next.
+// The state that a batch's source keeps from one attempt to the next.
 struct Handover {
   Event settled;
   std::atomic<bool> is_settled = false;
@@ -114,7 +114,7 @@ struct Handover {
 // Says who retries a batch that was accepted but failed later.
 enum class Retrier : unsigned char { source, client };
 
-// A refused batch is retried with the same delivery. A batch that failed later gets a new one.
+// A refused batch is retried with the same Delivery object; one that failed later gets a new one.
 std::shared_ptr<Handover> begin_handover(std::shared_ptr<void>* kept, Retrier retrier) {
   std::shared_ptr<Handover> last;
   if (kept != nullptr) last = std::static_pointer_cast<Handover>(std::exchange(*kept, nullptr));
@@ -183,7 +183,8 @@ void Outputs::set(const OutputArguments& arguments) {
   const MutexLock lock(mutex_);
   for (size_t i = 0; i < consumers.size(); ++i) {
     former[i] = std::exchange(consumers_[i], as_branches(consumers[i], consumers_[i]));
-    // A sole output that becomes one of several must keep its route, which is tracked by pointer.
+    // When a single output becomes one of several, it must keep its route, which is found by
+    // pointer.
     for (const ConsumerPointer& each : consumers_[i]) {
       const auto* const branch = dynamic_cast<const BranchConsumer*>(each.get());
       if (branch != nullptr && former[i].size() == 1 && branch->next() == former[i].front())
@@ -198,7 +199,7 @@ Result<> Outputs::receive(const otlp::Batch& batch, otlp::Batch* spare) {
   if (is_withheld(batch, [&] { return destinations(batch.signal); })) return {};
   show(batch);
   const auto signal = static_cast<size_t>(batch.signal);
-  // Several outputs are branches, which make offers of their own, so none of them frees the batch.
+  // With several outputs, none may free the batch, since each of them passes it on separately.
   Result<> taken = otlp::check_escapes(batch);
   if (taken || next_of(batch.signal).size() != 1)
     taken = offer_whole(fanouts_[signal], batch, spare);

@@ -11,7 +11,7 @@ namespace alloy::otelcol {
 class LeadsToDestinations {
  public:
   virtual ~LeadsToDestinations() = default;
-  // The result may be empty. Thread-safe.
+  // Returns the backends that a signal ends up at, which may be none. Thread-safe.
   virtual outgoing::OutputIdentity destinations(otlp::Signal signal) const = 0;
 };
 

@@ -7,8 +7,8 @@
 
 namespace alloy::otelcol {
 
-// A request can only be halved while nothing of it has arrived. So a part that is clearly larger
-// than the first one goes before it, and meets a proxy's limit first. Returns indices.
+// Returns the indices of a request's parts in sending order. A request can only be halved while
+// none of it has arrived, so a clearly larger part goes first, to hit a proxy's size limit early.
 template <class Parts, class Part, class Body>
 std::vector<size_t> order_of_parts(const Parts& parts, Body Part::* body) {
   constexpr size_t clear_difference_bytes = 16 << 10;

@@ -17,7 +17,7 @@ namespace alloy::otelcol {
 
 class OwnerFile {
  public:
-  // Says what becomes of requests while the file has been empty from the start.
+  // Says what happens to requests if the file has never had any content.
   enum class IfEmpty : unsigned char { wait, send_without_owner, send_for_default };
   struct Place {
     std::string path;
@@ -28,7 +28,7 @@ class OwnerFile {
   OwnerFile(Place place, std::shared_ptr<Event> changed);
 
   void identify(outgoing::DestinationIdentity& destination) const;
-  // Returns the present value. Fails if that names another owner than at first.
+  // Returns the file's current value. Fails if it names another tenant or account than at first.
   Result<std::string> read() const;
   bool has_other_owner() const { return names_other_owner(content()); }
 
@@ -75,7 +75,7 @@ class AuthComponent : public ComponentWith<Arguments, AuthExports> {
   virtual Result<AuthHandlerPointer> make_handler(const Arguments& arguments) = 0;
   // Only new arguments set the accepted clients. A changed file must not restore revoked users.
   virtual void accept_clients(const Arguments&) {}
-  // make_handler() calls this for each file that may name an owner.
+  // make_handler() calls this for each file that may name the tenant or account.
   OwnerFile watch(OwnerFile::Place place) {
     return files_.emplace_back(std::move(place), changed_);
   }

@@ -64,7 +64,7 @@ class TelemetryParts {
   }
 
  private:
-  // Items come in order, so only the place of the last one is looked at.
+  // Items come in order, so only the last one's resource, scope and metric are remembered.
   struct Part {
     otlp::Lazy<otlp::Telemetry<Item>> root;
     const void* resource = nullptr;

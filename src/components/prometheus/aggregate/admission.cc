@@ -3,7 +3,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// Room is decided once per batch, so that a histogram never gets only some of its buckets in.
+// Capacity is checked once per batch, so that a histogram is never only partly admitted.
 void Aggregator::begin_batch() {
   now_ms_ = to_unix_milliseconds(clock_.wall());
   has_room_ = room() > 0;
@@ -15,7 +15,7 @@ size_t Aggregator::room() {
   return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
 }
 
-// The last histograms that find room may exceed the limit, so that they stay whole.
+// The last histograms that are admitted may exceed the series limit, so that they stay whole.
 bool Aggregator::admits_input(uint64_t gathering_id) {
   constexpr size_t surplus_inputs_max = 100'000;
   // Ended series are removed to make room. A larger table is searched for them less often.

@@ -69,7 +69,7 @@ class Aggregate final : public AwaitingComponentWith<Arguments, Exports> {
   std::string saved_replica_label_;
   std::string destinations_;  // The destinations that the totals were counted for.
   std::string saved_destinations_;
-  std::optional<std::string> saved_rules_;  // Unset until this run has saved the rules' key.
+  std::optional<std::string> saved_rules_;  // Unset until this process has saved the rules' key.
   bool is_restored_ = false;
   MemoryBudget* const memory_ = options().services.find<MemoryBudget>();
   Moment moment_ = Moment::running;
@@ -180,7 +180,8 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
     logger().info("the totals come from the other nodes, or begin at zero again");
     if (sharing_ && mode() != Sharing::Mode::off) sharing_->remember(Workers::Past::with_peers);
   } else if (state) {
-    // The disk is trusted only after one interval, or a program with short runs would never send.
+    // A stop leaves open intervals on disk only after a run of one interval, or short runs never
+    // send.
     if (!state->empty()) relies_on_disk_from_ = clock().steady() + interval;
     if (sharing_ && !state->empty()) sharing_->remember(Workers::Past::alone);
   } else {
@@ -368,7 +369,8 @@ Task<Result<>> Aggregate::save(std::string records) {
   const std::string destinations = destinations_;
   co_return co_await run_blocking(options().executor.blocking(), [&]() -> Result<> {
     const std::string& folder = options().data_path;
-    // Totals without the rules file look like an earlier release's, but are saved even if it fails.
+    // Totals without the rules file look like an earlier release's, but are saved even if writing
+    // it fails.
     const std::string rules = aggregator_->settled_rules();
     if (saved_rules_ != rules && write_settled_rules(folder, rules)) saved_rules_ = rules;
     TRY(is_shared ? mark_state_shared(folder) : write_state(folder, std::move(records), moment_));

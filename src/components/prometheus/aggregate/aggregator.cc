@@ -16,7 +16,7 @@ namespace {
 // or whose sender reports its own start as the start time.
 constexpr double new_counter_max = 1000;
 
-// A target may pass on the counters of other processes, and learn of those one by one.
+// A target may relay the counters of other processes, and discover those processes one by one.
 uint64_t name_and_process(const Series& series, const SeriesStore& store) {
   std::array<Label, 3> labels = {{{metric_name_label}, {"exported_instance"}, {"instance"}}};
   for (Label& label : labels) label.value = store.label(series, label.name);
@@ -153,7 +153,7 @@ void Aggregator::count_known_starts(const MetricBatch& batch) {
   for (const auto& [series, time_ms, histogram] : batch.histograms)
     note_if_new(*series, histogram->is_float ? histogram->count_float
                                              : static_cast<double>(histogram->count));
-  // All parts of a histogram are judged by its largest count, and by its sum only if it has none.
+  // A histogram's series are all judged by its largest count, or by its sum if it has no count.
   std::map<std::pair<uint64_t, int64_t>, std::pair<bool, double>> largest;
   std::vector<std::pair<CreatedTimestamp, const double*>> judged;
   for (const auto& [sent, created_ms, time_ms] : starts) {
@@ -176,15 +176,15 @@ void Aggregator::count_start(const CreatedTimestamp& start, StartSource source) 
   if (place.input == 0) return;
   Reading zero{
       .time_ms = start.created_ms, .is_first = true, .is_start = source == StartSource::facts};
-  // A series that is older than its rule has sent its earlier count elsewhere, so its start is
-  // dated far back. Without any start, it could be taken for a new series.
+  // A series older than its rule has sent its earlier count elsewhere, so its start time is set far
+  // in the past. Without a start time, it could be mistaken for a new series.
   if (start.created_ms < rules_changed_ms_ &&
       added_rules_.contains(table_.group_of(place.input).head.rule_key))
     zero.time_ms = 1;
   count_or_keep(place.input, zero, nullptr, replica_of(*start.series));
 }
 
-// A new counter beside others of its name and process was zero at the previous scrape.
+// A new counter counts from zero if its process had others of that name at the previous scrape.
 void Aggregator::count_new_counters(const MetricBatch& batch, const Scrape& scrape) {
   if (scrape.added.empty()) return;
   const int64_t previous_ms = scrape.facts.previous_scrape_ms;
@@ -369,7 +369,7 @@ void Aggregator::count_sample(const Series& series, Place place, Reading sample,
     table_.restart_if_moved(place.input, sample);
   scraped_ms = std::max(scraped_ms, scrape.time_ms);
   if (scrape.facts.previous_push_ms != nullptr && table_.group_of(place.input).is_total()) {
-    // A pushed series was routed elsewhere if its source has sent a newer sample than came here.
+    // A pushed series went elsewhere for a while if its source sent a sample that never came here.
     const int64_t pushed_ms = (*scrape.facts.previous_push_ms)(sent_series(series));
     if (scraped_ms < pushed_ms && pushed_ms < sample.time_ms)
       count_or_keep(place.input, Reading::end_of_whole(pushed_ms), nullptr);
@@ -396,7 +396,7 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
   Input& known = table_.input(input);
   if (std::isnan(sample.value)) has_ended_inputs_ = true;
-  // A gauge whose end is in the future keeps its input until then, to remember its switch time.
+  // A gauge that ends in the future stays an input until then, to remember when it leaves.
   const bool has_ended = std::isnan(sample.value) && sample.time_ms <= now_ms_ + 1;
   if (known.reading.time_ms == never) known.reading.arrived_s = has_ended ? 0 : sample.arrived_s;
   writer_.begin(group.head, *group.result, group.rule.get());

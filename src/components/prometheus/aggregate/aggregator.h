@@ -44,7 +44,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     std::string problem;  // Says what is wrong with the results, or is empty.
     std::vector<std::string> doubts = {};
   };
-  // Is called each second. Returns something at least once per interval, and seldom more often.
+  // Is called each second. Returns results at least once per interval, and seldom more often.
   std::optional<Closed> close_intervals();
   // Closes intervals at a stop. By default, it doesn't wait for any input.
   Closed close_at_stop(Closings::Occasion occasion = Closings::Occasion::stop);
@@ -52,8 +52,8 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Ends gauges that are still sent raw while they wait to switch to a new rule, but get no more
   // scrapes here, because of a stop or a moved target. It is called each second, and at a stop.
   void end_missed_switches(Closings::Occasion occasion);
-  // Ends the results of gauges, whose series may go on raw or in other results. The time must be
-  // before the first point of a successor, which a backend would otherwise refuse.
+  // Ends the aggregated gauges, whose inputs may continue raw or under other rules. The time must
+  // be before the first point of a series that replaces one, or a backend would refuse that point.
   void end_gauge_results(int64_t time_ms, const std::set<uint64_t>& spared_rules);
   // Ends the sums of gauges whose targets move to cluster members that haven't taken the sums over.
   void end_shared_gauges(int64_t time_ms);
@@ -78,10 +78,11 @@ class Aggregator final : public outgoing::SamplesRelay {
   void restore_misleading_names(std::set<uint64_t> names);
   std::string passed_series();
   void restore_passed_series(std::string_view saved);
-  // Returns the key of the rules, or an empty text while they are new. A restart in that time must
-  // leave them new, since their results may have no places in a budget yet.
+  // Returns the rules' key, or "" while the rules count as new. They must still count as new after
+  // a restart, since prometheus.budget may not have admitted their results yet.
   std::string settled_rules();
-  // Restores the key from settled_rules(). If none was saved, the rules count as unchanged.
+  // Restores the rules' key that settled_rules() returned. Without one, the rules count as
+  // unchanged.
   void restore_settled_rules(const std::optional<std::string>& saved);
   void set_mixed_cluster(bool is_mixed);
   void set_raw_members(bool has_any) {
@@ -89,7 +90,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     table_.set_raw_members(has_any);
   }
   void set_other_rules(std::span<const MemberRules> others);
-  // While a node is held, its samples reach no result.
+  // While `is_held` is set, this node's samples aren't added to any aggregation result.
   void set_held(bool is_held) { is_held_ = is_held; }
   // Another node doesn't answer, so the silence of a target doesn't show that it has gone.
   void await_targets() {
@@ -106,18 +107,19 @@ class Aggregator final : public outgoing::SamplesRelay {
   }
 
   // Adopts valid totals from disk: all if they are known to fit, else as many as memory allows.
-  // Without any, results begin after `overlap`, which gives a predecessor time to stop.
+  // Without stored totals, output begins after `overlap`, which gives a predecessor time to stop.
   enum class Fit : uint8_t { unknown, proven };
   void restore(std::string_view records, Duration overlap = {}, Fit fit = Fit::unknown);
-  // Notes that restored pushed gauges may have ended without a marker; see LostMarkers.
+  // Notes that restored pushed gauges may have ended without a staleness marker; see LostMarkers.
   void doubt_pushed_gauges();
   // Takes valid records from another node, and counts their samples or adopts their totals.
   void take_records(std::string_view records);
-  // Sets which results are counted here. Returns the state of those that leave, and forgets it.
+  // Sets which aggregates this node computes. Returns the state of those that leave, and forgets
+  // it.
   std::string place_groups(Table::OwnerTest is_here, const Table::OwnerTest& is_leaving);
   // Forgets all totals. Unless the name is empty, the results get it as a label from now on.
   void begin_again(std::string node_name);
-  // Returns the samples of results that aren't counted here, as records.
+  // Returns, as encoded records, the samples whose results other nodes aggregate.
   std::string take_samples_for_others();
 
   // Refuses further batches. Results can still be sent.
@@ -126,17 +128,18 @@ class Aggregator final : public outgoing::SamplesRelay {
   void shut_down();
 
  private:
-  // Says where a series goes: into a result, through unchanged, or both. There is one per slot.
+  // Says for each series whether it is aggregated, forwarded unchanged, or both.
   struct Place {
     uint32_t generation = 0;
-    InputNumber input : 30 = 0;  // 0 for a matched series means that there was no room.
+    InputNumber input : 30 = 0;  // If matched, 0 means that the table was full.
     uint32_t is_matched : 1 = 0;
     uint32_t is_passed : 1 = 0;
 
-    // A muted series is neither counted nor passed on, for as long as former places are kept.
+    // A muted series is neither aggregated nor passed on, while its routing by the old rules is
+    // kept.
     bool is_muted() const { return !is_matched && !is_passed; }
   };
-  // The replicas of a series share one input, so the input can't tell which slots lead to it.
+  // Maps a replica's series to its input. Replicas share one input, so the input can't hold this.
   struct ReplicaPlace {
     uint64_t input_id = 0;
     Replica replica = 0;
@@ -151,17 +154,18 @@ class Aggregator final : public outgoing::SamplesRelay {
     std::vector<SeriesMetadata> metadata;
     std::vector<SeriesRef> described;  // Keeps the result series in this batch alive.
   };
-  // A gauge that is sent raw until `time_ms`. Its last scrape before that is overdue at `due_ms`.
+  // A gauge that is sent unaggregated until `time_ms`. Its last scrape before that is overdue at
+  // `due_ms`.
   struct Switch {
     SeriesRef series;
     int64_t time_ms = 0;
     int64_t due_ms = 0;
-    bool only_awaits_marker = false;  // The gauge was sent raw before, but no longer is.
+    bool only_awaits_marker = false;  // The gauge is no longer sent unaggregated.
     int64_t step_ms = 0;
   };
   struct IndexedRules {
     RuleIndex index;
-    bool have_sent_raw = false;  // See MemberRules.
+    bool have_sent_raw = false;  // Series that they pass were sent raw; see MemberRules.
   };
   // Describes the scrape that the current batch is from, if there is one.
   struct Scrape {
@@ -181,20 +185,20 @@ class Aggregator final : public outgoing::SamplesRelay {
   using PassTime = std::optional<int64_t>;  // Empty for a sample that isn't passed on.
   struct Way {
     PassTime pass_ms;
-    int64_t begins_ms = 0;  // If the sample counts in a result, it does from this time on.
+    int64_t begins_ms = 0;  // The time from which the sample counts in a result, if it does.
   };
   enum class StartSource : uint8_t { batch, facts };
   // A result whose rule is gone.
   struct Orphan {
     SeriesRef result;
     RecordHead head;
-    bool may_stay = false;  // The labels don't show whether an edited rule still produces it.
+    bool may_stay = false;  // An edited rule may still produce this result.
   };
   enum class Loss : uint8_t { rules, component };
   struct Estate {
     std::string records = {};
     std::string replica_label;
-    bool may_lack_markers = false;  // See LostMarkers.
+    bool may_lack_markers = false;  // Staleness markers may be missing; see LostMarkers.
   };
 
   std::set<uint64_t> new_rules(int64_t after_ms);
@@ -222,12 +226,12 @@ class Aggregator final : public outgoing::SamplesRelay {
   PassTime pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) REQUIRES(mutex_);
   int64_t end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape, Passed& passed)
       REQUIRES(mutex_);
-  // The results of an upstream aggregation move among cluster members without notice, so each
-  // point's predecessor may have been handled by other rules.
+  // An upstream aggregation's series move among cluster members without notice, so a series'
+  // previous point may have been handled by other rules.
   bool is_roaming(const BatchFacts& facts) const REQUIRES(mutex_) {
     return facts.is_aggregated && !other_rules_.empty();
   }
-  // Tells whether this is the last scrape before the switch. The next may come a little early.
+  // Tells whether this is the last scrape before `switch_ms`, allowing the next one to come early.
   static bool is_last_before(int64_t switch_ms, int64_t scrape_ms, int64_t step_ms) {
     return scrape_ms >= switch_ms || scrape_ms + step_ms * 9 / 10 > switch_ms;
   }
@@ -310,7 +314,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   SeriesStore& store_;
   Clock& clock_;
   MemoryBudget* const memory_;    // Null if there is no limit.
-  Neighbours* const neighbours_;  // It may be null.
+  Neighbours* const neighbours_;  // This service may be null.
   Headroom headroom_ GUARDED_BY(mutex_);
   const LiveMetrics live_;
   Counter& absorbed_;
@@ -325,38 +329,40 @@ class Aggregator final : public outgoing::SamplesRelay {
   Gauge& lag_;
 
   Mutex mutex_;
-  int64_t now_ms_ GUARDED_BY(mutex_);  // The time of the current batch or closing.
+  int64_t now_ms_ GUARDED_BY(mutex_);  // The time of the current batch or interval closing.
   Table table_ GUARDED_BY(mutex_);
   std::vector<Place> places_ GUARDED_BY(mutex_);  // Indexed by the series' slot.
-  // Indexed by slot, if there are replicas.
+  // Indexed by the series' slot; only used if there are replicas.
   std::vector<ReplicaPlace> replica_places_ GUARDED_BY(mutex_);
   std::string replica_label_ GUARDED_BY(mutex_);
   RemovedLabels removed_labels_ GUARDED_BY(mutex_);
   std::string rules_problem_ GUARDED_BY(mutex_);
   // The keys of rules that matched.
   std::unordered_set<uint64_t> matched_rules_ GUARDED_BY(mutex_);
-  // Where each series went under the former rules. A later sample of the series ends its entry.
+  // Where each series went under the former rules (a result or unaggregated), until its next
+  // sample.
   std::vector<Place> former_places_ GUARDED_BY(mutex_);
   std::unordered_map<uint32_t, Switch> switches_ GUARDED_BY(mutex_);  // Keyed by the series' slot.
-  // Gauges that were in a result on another member, and are sent raw from their switch time on.
+  // Gauges that another member aggregated, and that are sent unaggregated from their switch time
+  // on.
   std::unordered_map<uint32_t, Switch> arrivals_ GUARDED_BY(mutex_);
   std::vector<IndexedRules> other_rules_ GUARDED_BY(mutex_);
   RuleIndex former_rules_ GUARDED_BY(mutex_);  // Empty outside of a cluster.
   PassedSeries passed_series_ GUARDED_BY(mutex_);
   std::atomic<bool> is_held_ = false;
   std::atomic<bool> has_peers_ = false;
-  // The uids of the outputs that have moved to another component since the last closing.
+  // The uids of the output series that moved to another component since intervals were last closed.
   std::unordered_set<uint64_t> released_ GUARDED_BY(mutex_);
   bool are_rules_reloaded_ GUARDED_BY(mutex_) = false;
   std::vector<MetricsReceiverPointer> next_ GUARDED_BY(mutex_);
-  // For each metric, these are the names of the labels that its stored results had at the start.
+  // Per metric, the sets of label names that its stored aggregates had at startup.
   std::map<std::string, std::set<std::vector<std::string>>, std::less<>> stored_shapes_
       GUARDED_BY(mutex_);
   std::unordered_set<uint64_t> added_rules_ GUARDED_BY(mutex_);  // Keys of the last added rules.
   std::vector<SeriesRef> muted_ GUARDED_BY(mutex_);  // Keeps the slots of muted series alive.
   int64_t rules_changed_ms_ GUARDED_BY(mutex_) = 0;
-  // prometheus.budget spares the results until this time. The first ones set it, as they may be
-  // late.
+  // prometheus.budget exempts the results of new rules until this time. It is set when the first
+  // results are sent, since they may be late.
   static constexpr int64_t until_first_results = INT64_MAX;
   int64_t rules_new_until_ms_ GUARDED_BY(mutex_) = until_first_results;
   // When a raw series with the labels of a result was last passed on, keyed by the series' uid.
@@ -374,7 +380,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
-  // The output bytes when room was last confirmed.
+  // The size of the output when there was last enough memory to close the intervals.
   size_t closable_output_bytes_ GUARDED_BY(mutex_) = 0;
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool has_shared_sources_ GUARDED_BY(mutex_) = false;

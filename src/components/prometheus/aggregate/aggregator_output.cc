@@ -16,10 +16,10 @@ constexpr size_t inputs_per_rest_ms = 125;
 constexpr size_t rest_max_ms = 10'000;
 // If a call is late by more than this, the program is taken to have been paused.
 constexpr int64_t pause_min_ms = 3000;
-// Limits the sets of label names per metric, since each series is tried with all after a start.
+// Limits the label-name sets per metric, since after a start each series is checked against all.
 constexpr size_t shapes_per_metric_max = 64;
 
-// Each closing writes the whole state to disk, so it waits until enough results are ready.
+// Closing intervals writes the whole state to disk, so it waits until enough results are ready.
 bool is_worthwhile(const Closings& closings, size_t groups, int64_t since_last_ms,
                    int64_t interval_ms) {
   if (since_last_ms >= interval_ms || closings.is_urgent) return true;
@@ -64,7 +64,7 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   const MutexLock lock(mutex_);
   begin_batch();
   const Timing& timing = table_.timing();
-  // The calls come at whole seconds, give or take the time that it takes to wake up.
+  // This function is called at whole seconds, apart from the timer's inaccuracy.
   const int64_t second_ms = now_ms_ - now_ms_ % 1000;
   const int64_t pause_ms = now_ms_ - std::exchange(called_ms_, now_ms_) - 1000;
   if (pause_ms >= pause_min_ms)
@@ -136,7 +136,7 @@ void Aggregator::note_size() {
   headroom_.set((2 * closing_bytes() + table_.inputs_count() * closing_bytes_per_input) / 3);
 }
 
-// Tells whether a sample of the series has passed since the last call.
+// Tells whether a sample of the series was passed on unaggregated since the last call.
 bool Aggregator::has_passed(const Series& series) {
   if (series.slot() >= places_.size()) return false;
   Place& place = places_[series.slot()];
@@ -205,8 +205,9 @@ void Aggregator::restore(std::string_view records, Duration overlap, Fit fit) {
     mutex_.assume_held();
     if (record.forgotten) table_.note_forgotten(*record.forgotten);
     if (!record.progress) return;
-    // The parts of a classic histogram share their key, and begin at zero together. The estimate
-    // for buckets only keeps new series out: stored ones may have grown since they were admitted.
+    // The series of a classic histogram share their key, and restart at zero together. The memory
+    // estimate for buckets only refuses new series, as stored ones may have grown since their
+    // admission.
     if (std::exchange(owner_key, record.head.owner_key) != owner_key && memory_ != nullptr &&
         fit == Fit::unknown)
       fits = fits && can_close(records.size() + table_.bucket_bytes());
@@ -231,7 +232,7 @@ std::string Aggregator::place_groups(Table::OwnerTest is_here, const Table::Owne
   const MutexLock lock(mutex_);
   begin_batch();
   table_.place_groups(std::move(is_here), now_ms_);
-  closed_ms_ = 0;  // The next closing renews the copies on the other nodes.
+  closed_ms_ = 0;  // This makes the next output renew the backup copies on the other nodes.
   table_.finish_gathering(is_leaving);
   std::string leaving;
   table_.write(is_leaving, now_ms_, leaving);

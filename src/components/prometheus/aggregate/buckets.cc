@@ -249,7 +249,7 @@ bool Buckets::add(Buckets other) {
 
 Buckets Buckets::take(double share) {
   Buckets part = emptied();
-  // What rounding leaves over goes to the next bucket. Otherwise all buckets with one observation
+  // Rounding remainders carry over to the next bucket. Otherwise all buckets with one observation
   // would fall into the same interval.
   double due = 0;
   const auto take_from = [&](double& whole) {

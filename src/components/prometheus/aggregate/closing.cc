@@ -10,10 +10,10 @@ namespace {
 struct InputSummary {
   int64_t complete_ms = INT64_MAX;  // All awaited inputs are known up to this time.
   int64_t newest_ms = never;
-  int64_t raw_ms = INT64_MAX;  // The next time from which an input is sent raw.
+  int64_t raw_ms = INT64_MAX;  // The next time at which an input switches to unaggregated.
   uint32_t arrived_s = 0;      // When the last sample arrived.
   uint32_t step_ms = 0;        // The longest sample interval of any input.
-  bool has_live = false;       // Some input hasn't ended.
+  bool has_live = false;       // At least one input series hasn't ended.
   bool has_histogram = false;
   bool has_laggard = false;
 
@@ -24,7 +24,7 @@ struct InputSummary {
 int64_t known_until(const Reading& reading, const Group& group) {
   if (group.is_total()) return reading.time_ms;
   if (reading.has_ended) return INT64_MAX;
-  // With replicas, the gauge is only known up to its sample, since another may see it end any time.
+  // With replicas, a gauge is only known up to its last sample, as another replica may end it.
   return reading.time_ms + (group.has_replicas ? 0 : group.step_of(reading) * 9 / 10);
 }
 
@@ -108,8 +108,8 @@ void join_parts(std::span<const Group> groups, KnownUntil known,
   }
 }
 
-// Describes what a total has counted beyond its last complete interval. The parts of a classic
-// histogram share one, since their points must have the same time.
+// The amount that a summed counter has counted after its last complete interval. The series of a
+// classic histogram share one Remainder, since their points must have the same time.
 struct Remainder {
   int64_t from_ms = never;  // The end of the last complete interval.
   int64_t newest_ms = never;
@@ -146,11 +146,12 @@ std::unordered_map<uint64_t, Remainder> find_remainders(std::span<Group> groups,
   return remainders;
 }
 
-// Dates a last point with all remaining counts. Closing the incomplete intervals instead would show
-// a dip, and leaving them open would lose their counts if the disk doesn't last.
+// Picks the timestamp of a last point with all remaining counts. Closing the incomplete intervals
+// instead would show a dip, and leaving them open would lose their counts if the disk is ephemeral.
 void date_remainder(const Remainder& rest, const Progress& progress, int64_t complete_ms,
                     int64_t interval_ms, int64_t now_ms, Closing& closing) {
-  // A point that is dated by the rate needn't respect the pause that follows an earlier stop.
+  // A point whose time is derived from the counter's rate may lie in the pause after an earlier
+  // stop.
   const bool follows_stop = progress.before_stop_ms != never && progress.is_open;
   const int64_t earliest_ms =
       std::max({complete_ms, rest.from_ms + 1, follows_stop ? never : closing.from_ms});
@@ -162,7 +163,7 @@ void date_remainder(const Remainder& rest, const Progress& progress, int64_t com
   closing.until_ms = complete_ms;
   closing.last_ms = std::max<int64_t>(
       rest.from_ms + std::llround(std::clamp(duration_ms, 0.0, longest_ms)), earliest_ms);
-  // Late counts for the time before the point are spread over at least as long after it.
+  // Late increases from before the point are spread over an equal or longer time after it.
   const int64_t pause_ms = std::max(closing.last_ms - earliest_ms, interval_ms / 2);
   closing.resume_ms = std::max(rest.newest_ms, closing.last_ms + pause_ms);
   closing.is_ready = true;
@@ -189,7 +190,7 @@ class Closer {
     Closing closing{.from_ms = progress.next_ms(), .until_ms = std::min(inputs.newest_ms, now_ms_)};
     if (!is_stop_ && (awaits_further_inputs(group, inputs) || awaits_type(group, inputs)))
       return {.has_live = inputs.has_live};
-    // A stopping singleton sends no first sums of gauges, since only some of them would be ready.
+    // At a stop, a singleton skips gauge sums that it never sent, since only some would be ready.
     if (is_stop_ && table_.is_singleton() && !group.is_total() && !progress.is_open) return {};
     if (inputs.is_waiting() && !is_stop_) {
       // One input that is far behind must not hold up the others without a limit.
@@ -199,8 +200,8 @@ class Closer {
     group.is_total() ? close_total(group, inputs, closing) : close_gauge(group, inputs, closing);
     if (closing.last_ms < closing.from_ms) closing.last_ms = never;
     if (!inputs.has_live && !inputs.is_waiting() && !is_stop_ && !has_late_increases(group)) {
-      // An early staleness marker leaves room for a returning sender's backlog, but backends refuse
-      // a marker that is too old.
+      // The staleness marker is dated early, so that a returning sender's backlog can follow it,
+      // but not so early that backends refuse it.
       constexpr int64_t age_max_ms = 20 * 60'000;
       const int64_t end_ms = std::max({group.ended_ms, inputs.newest_ms + 1, now_ms_ - age_max_ms});
       if (inputs.newest_ms == never || timing_.end_from(end_ms) <= now_ms_)
@@ -268,7 +269,7 @@ class Closer {
                                      : !is_aggregated(group);
   }
 
-  // Tells whether the present rules have results with the name of this one.
+  // Tells whether the current rules produce a metric with the same name as this group's result.
   bool is_aggregated(const Group& group) {
     const auto name_of = [&](const Group& one) {
       return table_.store().label(*one.result, metric_name_label);
@@ -292,10 +293,10 @@ class Closer {
         now_ms_ - int64_t{inputs.arrived_s} * 1000 > timing_.interval_ms * 3 / 2 + 1000;
     if ((is_over || is_level) && inputs.newest_ms <= now_ms_)
       closing.until_ms = closing.last_ms = inputs.newest_ms;
-    // The inputs may have been forgotten to make room.
+    // The input series may have been evicted to free memory.
     if (inputs.newest_ms == never) closing.until_ms = now_ms_;
     // Points with only late increases would close intervals for series that may still return. Any
-    // series with a known step may, since a failed scrape and a removal send the same marker.
+    // series with a known scrape interval may, since a failure and a removal send the same marker.
     if (!inputs.is_waiting() && inputs.newest_ms <= now_ms_ && inputs.step_ms == 0 &&
         has_late_increases(group)) {
       const int64_t end_ms = timing_.end_from(std::max(progress.late_until_ms, closing.from_ms));

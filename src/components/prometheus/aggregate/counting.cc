@@ -37,7 +37,7 @@ bool is_overtaken_scrape(const Reading& last, double former, const Reading& samp
          sample.time_ms - last.time_ms < std::min<int64_t>(sample.step_ms, last.step_ms) * 9 / 10;
 }
 
-// Tells whether a gauge's last reading is dated ahead of the sample, to the time of its move.
+// Tells whether a gauge's last value was dated ahead of the sample, to when it switches aggregates.
 bool precedes_move(const Reading& sample, const Reading& last, const Timing& timing) {
   const int64_t move_ms = last.time_ms + (last.has_ended ? 1 : 0);
   const uint32_t known_s = last.has_ended ? sample.arrived_s + 1 : last.arrived_s;
@@ -50,7 +50,7 @@ uint32_t step_after(const Reading& last, const Reading& sample, const Group& gro
   if (sample.step_ms != 0 || last.time_ms == never) return sample.step_ms;
   const int64_t gap_ms = sample.time_ms - last.time_ms;
   if (gap_ms > learned_step_max_ms || sample.is_first || last.is_start) return last.step_ms;
-  // An upstream sum has extra points within its intervals when gauges leave it.
+  // An upstream aggregate sends extra points within its intervals when gauges leave it.
   if (group.is_chained_gauge() && gap_ms < last.step_ms && sample.time_ms % gap_ms != 0)
     return last.step_ms;
   const int64_t limit_ms = last.step_ms == 0 || last.is_first ? gap_ms : 2 * int64_t{last.step_ms};
@@ -64,7 +64,7 @@ Counted Table::count(InputNumber number, const Reading& sample, const Buckets* h
   if (sample.time_ms < 0 || sample.time_ms > time_max_ms) return Counted::invalid;
   if (replica != 0 && was_delivered(number, sample)) return Counted::duplicate;
   if (gathering_.id_of(number) == 0) return count_now(number, sample, histogram, replica);
-  // A sender's shards are rerouted at different samples, but all buckets must skip the same time.
+  // A sender's shards are rerouted at different samples, but all buckets must skip the same period.
   if (sample.is_first && sample.is_start && std::isnan(sample.value)) {
     for (const InputNumber part : gathering_.parts_with(number))
       count_now(part, sample, nullptr, 0);
@@ -139,8 +139,8 @@ bool Table::is_silent(InputNumber number, const Reading& sample) {
          sample.time_ms - step_ms * 3 / 2 > std::max(progress.newest_ms, progress.sent_ms);
 }
 
-// Another writer has begun at zero, so resuming the old total would look like a huge increase. A
-// reset changes no rate.
+// Restarts a total whose series have all missed a sample: another writer may have begun it at zero,
+// so the old total would look like a huge increase. A reset changes no rate.
 void Table::restart_if_silent(InputNumber number, const Reading& sample) {
   if (is_silent(number, sample)) group_of(number).progress.must_restart = true;
 }
@@ -173,7 +173,7 @@ Counted Table::count_now(InputNumber number, const Reading& sample, const Bucket
                           : count_chosen(number, sample, histogram);
 
   if (number >= choices_.size()) choices_.resize(inputs_.size());
-  // A single replica can neither end a series nor bring it back to the result that it has left.
+  // One HA replica alone can neither end a series nor return it to the aggregate that it has left.
   if (is_before_move && (!last.has_ended || choices_[number].has_ended_before_move())) {
     return choices_[number].counts_before_move(replica, sample)
                ? count_before_move(number, sample, histogram)
@@ -235,8 +235,8 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   const int64_t turn_ms = sample.is_scraped ? next.step_ms : timing_.stale_after_ms;
   const bool is_rolled_out = is_regular(next, group) && !group.has_lost_owner &&
                              may_have_moved(group, sample.time_ms - turn_ms);
-  // Points before `first_time_ms_` are skipped, because a predecessor may have sent them. In a
-  // rollout, a sum that wasn't handed over is new, and its gauges have already left the former one.
+  // Points before `first_time_ms_` are skipped, because a previous process may have sent them. In a
+  // rollout, a sum that wasn't handed over is new, and its gauges have already left the old sum.
   if (sample.time_ms < first_time_of(group.progress) && group.progress.sent_ms == never &&
       (is_total || !is_rolled_out))
     group.progress.skip_until(first_time_ms_);
@@ -245,15 +245,15 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
     if (is_total) counted = count_increase(number, next, histogram);
     if (!last.is_start && !last.has_ended) count_value(number, next);
   }
-  // Samples that have waited for a new owner lack the targets of the node that failed. Gauges that
-  // move here have all been scraped, however long their interval is, and have left their old
-  // result, so the point at their time is always needed.
+  // Samples that waited for a new owner lack the failed node's targets. Gauges that move here from
+  // another aggregate have all been scraped, whatever their interval, and have left that aggregate,
+  // so the point at their time is always needed.
   int64_t began_ms =
       sample.is_moved() ? std::clamp(placed_ms_, sample.time_ms - timing_.lifetime_ms(next.step_ms),
                                      sample.time_ms - next.step_ms)
                         : std::max(sample.time_ms, placed_ms_);
-  // During a rollout of rules, the point is needed too: other targets are still in their old
-  // results.
+  // During a rollout of new rules, the output point is needed too: other targets still count in
+  // their old aggregates.
   if (is_rolled_out) began_ms = std::min(began_ms, sample.time_ms - turn_ms);
   if (is_singleton_ && sample.is_scraped && !is_total && !group.has_state) note_new_sum(sample);
   if (!is_total && !next.is_start) group.progress.begin_at(began_ms);
@@ -268,8 +268,8 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
   return counted;
 }
 
-// Notes when the first series of a result is back after an outage, so that the others are awaited.
-// After an edit of its rule, a marker is all that a sender brings to its former result.
+// Notes when the first input of an aggregated series is back after an outage, so the others are
+// awaited. After a rule is edited, a sender only brings a staleness marker to its former result.
 void Table::note_return(InputNumber number, const Reading& sample) {
   const Reading& last = inputs_[number].reading;
   Group& group = group_of(number);
@@ -292,7 +292,7 @@ void Table::note_new_sum(const Reading& sample) {
   if (sample.time_ms < first_sum_ms_ + sample.step_ms) common_begin_ms_ = sample.time_ms;
 }
 
-// A gauge that is dated ahead for a move keeps that timestamp, and takes newer values until then.
+// A gauge dated ahead to switch aggregates keeps that timestamp, and takes newer values until then.
 Counted Table::count_before_move(InputNumber number, const Reading& sample,
                                  const Buckets* histogram) {
   Reading& last = inputs_[number].reading;
@@ -316,8 +316,8 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
     add_last_value(number, 0, marker.time_ms);
     group.ended_ms = std::max(group.ended_ms, marker.time_ms);
     last.has_ended = true;
-    // The time advances to the marker, so that an older sample can't count into the intervals
-    // again.
+    // The last sample's time moves up to the staleness marker, so that an older sample can't be
+    // counted again.
     if (!group.is_total()) last.time_ms = marker.time_ms - 1;
     if (!group.is_total() && marker.has_ended) last.is_start = true;
   }
@@ -325,8 +325,8 @@ Counted Table::count_end(InputNumber number, const Reading& marker) {
   return Counted::yes;
 }
 
-// Each scrape brings a sample or a marker, so a gauge with neither was routed elsewhere. It ends
-// when it was due, or at the start after a restart. A pushed gauge may just be rare.
+// Each scrape yields a sample or a staleness marker, so a gauge with neither was routed elsewhere.
+// It ends at its due time, or at our start after a restart. A pushed gauge may just be rare.
 void Table::end_gauge_if_overdue(InputNumber number, uint32_t now_s) {
   const Reading& last = inputs_[number].reading;
   const Group& group = group_of(number);
@@ -367,7 +367,7 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     const int64_t turn_ms = std::max({step_ms, int64_t{sample.step_ms}, timing_.interval_ms});
     if (last.is_first && step_ms != 0 && sample.time_ms - last.time_ms > turn_ms * 3 / 2)
       return Counted::yes;
-    // A counter that was only hidden for a while looks new to its scrape.
+    // A counter that was missing from some scrapes looks new, although it wasn't reset.
     if (const uint64_t id = inputs_[number].id; sample.step_ms != 0 && !forgotten_.empty()) {
       const Forgotten& known = forgotten_[id % forgotten_.size()];
       if (known.id == id && known.value <= sample.value) return Counted::yes;
@@ -403,7 +403,7 @@ Counted Table::count_increase(InputNumber number, const Reading& sample, const B
     group_of(number).progress.spread({}, span, timing_);
     return Counted::invalid;
   }
-  // A predecessor may have counted the samples after the start, but not those of a backlog.
+  // A previous owner may have counted the samples since we took over, but not those of a backlog.
   const bool is_lost =
       span.to_ms < std::min(span.counted_ms, owned_since_ms_) && !increase.is_zero();
   const Counted counted = group_of(number).progress.spread(std::move(increase), span, timing_);
@@ -421,7 +421,7 @@ void Table::count_value(InputNumber number, const Reading& sample) {
   if (!group.is_total() && time_ms - last.time_ms > reach_ms &&
       group.progress.sent_ms < time_ms - reach_ms / 2)
     group.progress.skip_until(time_ms);
-  // A sample interval that is learned from gaps has already grown by this gap.
+  // An interval inferred from the gaps between samples would include this gap, so it isn't used.
   const int64_t step_ms = last.is_scraped ? sample.step_ms : expected_step(last, group);
   const bool was_away =
       is_regular(last, group) && may_have_moved(group, last.time_ms) &&

@@ -1,5 +1,5 @@
-// Ends series in their former results, or as raw series, when a reload or restart changes the
-// rules.
+// When a reload or restart changes the rules, ends each series in the aggregate that it used to
+// feed, or as an unaggregated series.
 #include <algorithm>
 #include <cmath>
 
@@ -10,8 +10,8 @@
 
 namespace alloy::prometheus::aggregate {
 
-// A series that hasn't moved since an earlier rule change is still where it was before that. If it
-// is still sent raw, it may be in its next result too.
+// Saves where each series went under the old rules, unless it hasn't moved since an earlier change.
+// A series that is still sent unaggregated may be in its next result too.
 void Aggregator::retire_places() {
   if (table_.is_in_cluster())
     former_rules_ = RuleIndex({table_.rules().rules().begin(), table_.rules().rules().end()});
@@ -47,7 +47,7 @@ void Aggregator::find_stored_place(const Series& series) {
   }
   if (newest == 0 || table_.input(newest).slot != Input::no_slot) return;
   if (table_.group_of(newest).is_inherited && !table_.input(newest).reading.has_ended) {
-    // If this component passed the series on, it only got as far as the neighbouring aggregator.
+    // If this component forwarded the series, it only reached the next aggregator, not a backend.
     const Sample end{&series, now_ms_, stale_marker()};
     passed_series_.note({&end, 1}, now_ms_);
   } else if (former_places_[series.slot()].generation == series.generation()) {
@@ -76,7 +76,7 @@ void Aggregator::count_into_former_total(const Series& series, Place place, cons
   if (from.slot != series.slot() || from.group == to.group || from.reading.arrived_s == 0 ||
       !table_.group_of(former.input).is_total())
     return;
-  // Another replica may have begun the new total, and replicated buckets move one by one.
+  // Another HA replica may have begun the new total, and replicas' buckets move one by one.
   if (to.scraped_ms > from.scraped_ms ||
       (replica_of(series) != 0 && table_.gathering().id_of(former.input) != 0))
     return;
@@ -91,7 +91,7 @@ void Aggregator::follow_own_result(const Series& series, Place former) {
   const Group& group = table_.group_of(former.input);
   const bool is_own = input.slot == series.slot() && group.result.get() == &series;
   if (is_own && !group.is_here) report_contested(group);
-  // Right after a total, the raw value would be a spike. An ended upstream result begins at zero.
+  // A raw value right after a total would be a spike, but an ended upstream result restarts at 0.
   const bool restarts = current_batch_facts().is_aggregated && input.reading.has_ended;
   if (!former.is_muted() && (!is_own || !group.hides_own_input() || restarts)) return;
   places_[series.slot()].is_passed = 0;
@@ -108,8 +108,8 @@ bool Aggregator::is_former_input_of(const Series& series, InputNumber input) {
   return table_.input(input).id == stable_hash(labels_, group.hash);
 }
 
-// The former place ends at the time at which the new one begins, so no sum has the series twice.
-// Returns that time.
+// Ends the series' old treatment (raw or aggregated) when its new one begins, so that no sum has
+// the series twice. Returns that time.
 int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Passed& passed) {
   if (former_places_.empty()) return time_ms;
   const Place place = find(series);
@@ -127,7 +127,8 @@ int64_t Aggregator::end_former_place(const Series& series, int64_t time_ms, Pass
   }
   if (!place.is_matched) follow_own_result(series, former);
   if (former.input == 0 || former.input == place.input) return time_ms;
-  // All gauges move together once each has been scraped, so that no point has only some of them.
+  // All gauges switch aggregates together once each has been scraped, so that no output point
+  // covers only some of them.
   const Timing& timing = table_.timing();
   const BatchFacts& facts = current_batch_facts();
   const int64_t own_ms =
@@ -181,8 +182,8 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
                   is_result ? sample.timestamp_ms : facts.previous_scrape_ms + 1);
 }
 
-// Only the last scrape before the switch is dated ahead. So the next sample is in order, whether it
-// is sent raw or aggregated.
+// Only the last scrape before a gauge switches between raw and aggregated gets a later timestamp.
+// So the next sample is in order, whichever way it is sent.
 Aggregator::PassTime Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) {
   Place& former = former_places_[sample.series->slot()];
   const int64_t step_ms = current_batch_facts().scrape_interval / 1ms;
@@ -219,17 +220,18 @@ Aggregator::Way Aggregator::change_way(const Sample& sample, int64_t time_ms, co
   return {may_arrive(scrape) ? pass_after_arrival(sample, scrape) : sample.timestamp_ms, begins_ms};
 }
 
-// `end_input` applies for as long as queries see what a predecessor or another member has sent.
+// The rule's `end_input` applies while queries still see what an earlier process or another member
+// has sent.
 bool Aggregator::is_said_to_be_raw(const Series& series, const Rule& rule) {
-  // Beside nodes that don't share results, mixed_until() is always ahead and says nothing of rules.
+  // With peers that don't share results, mixed_until() is always in the future, and is ignored.
   const int64_t mixed_ms = table_.mixed_until() <= now_ms_ ? table_.mixed_until() : 0;
   const int64_t raw_until_ms = std::max({rules_changed_ms_, table_.first_time(), mixed_ms});
   return rule.ends_input && now_ms_ < raw_until_ms + lookback_ms &&
          !former_place(series).is_matched;
 }
 
-// A gauge that is new here may have been sent raw by another process, or on another route. Then it
-// gets a marker when its result takes over. Returns the time from which it counts.
+// A gauge that is new here may have been sent unaggregated by another process or route. It then
+// gets a staleness marker when its aggregate takes over. Returns the time from which it counts.
 int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrape& scrape,
                                   Passed& passed) {
   const Series& series = *sample.series;
@@ -237,7 +239,8 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   // If the result has another name, the raw series does no harm and needs no marker.
   const Group& group = table_.group_of(place.input);
   if (group.is_total() || group.result.get() == &series || !group.rule->keeps_name) return time_ms;
-  // A series that this component used to send raw gets its marker from end_former_place().
+  // A series that this component used to send raw gets its staleness marker from
+  // end_former_place().
   if (!scrape.has_source() || former_place(series).is_passed ||
       table_.group_of(former_place(series).input).result.get() == &series ||
       scrape.has_added(series))
@@ -252,7 +255,7 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   if (!is_in_writer && !is_on_disk && !is_said_to_be_raw(series, *group.rule) &&
       !was_raw_elsewhere(series, scrape))
     return time_ms;
-  // A marker for a later time could follow points that another member has sent raw meanwhile.
+  // A later staleness marker could follow points that another node has sent unaggregated meanwhile.
   if (is_roaming(scrape.facts) || is_stale_marker(sample.value)) {
     // The gauge ends at once, so its sum can't wait for a whole round of scrapes.
     if (is_roaming(scrape.facts)) table_.note_reloaded_rules(now_ms_);
@@ -266,14 +269,15 @@ int64_t Aggregator::end_raw_gauge(const Sample& sample, Place place, const Scrap
   const int64_t switch_ms =
       other_rules_.empty() ? timing.end_from(after_ms) : timing.switch_after(after_ms, step_ms);
   if (switch_ms - now_ms_ >= std::min(timing.stale_after_ms, future_max_ms)) return time_ms;
-  // The previous process may have dated the gauge for a switch already. Only the scraper of a
-  // target that isn't shared knows that no raw sample has followed.
+  // The previous process may already have set when the gauge's aggregation begins. Only the scraper
+  // of an unshared target knows that no unaggregated sample has followed.
   const Reading& last = table_.input(place.input).reading;
   const bool is_counted =
       is_on_disk && last.is_scraped && !last.has_ended && !scrape.facts.is_shared;
   const int64_t end_ms = is_counted ? last.time_ms : switch_ms;
   switches_[series.slot()] = {store_.share(series), end_ms, end_ms, true, step_ms};
-  // A stop leaves the marker to the next process: the series may go on raw without this component.
+  // At a stop, the staleness marker is left to the next process, since the series may continue
+  // unaggregated without this component.
   passed_series_.note({&sample, 1}, now_ms_);
   return is_counted ? time_ms : switch_ms;
 }
@@ -304,7 +308,7 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
     const bool has_left =
         !only_awaits_marker || table_.input(place.input).scraped_ms < switch_ms - step_ms;
     if (place.is_passed) return true;
-    // The series' scrape may just be slow.
+    // Keep waiting for the series, since its scrape may just be slow.
     if (!is_stop && may_move && has_left) return !only_awaits_marker || now_ms_ > due_ms + step_ms;
     if (passes) former_places_[entry.first] = {};
     const Replica replica = replica_of(*series);
@@ -330,8 +334,8 @@ void Aggregator::end_gauge_results(int64_t time_ms, const std::set<uint64_t>& sp
   send_markers(markers.samples, {.is_aggregated = true});
 }
 
-// Some targets may have left already, so the open intervals get no point. The series end too, or a
-// restart would fill in the time that they have been elsewhere.
+// Some targets may have moved to other nodes, so the open intervals get no point. The series are
+// ended too, or a restart would fill in the time that they spent there.
 void Aggregator::end_shared_gauges(int64_t time_ms) {
   Passed markers;
   MutexLock lock(mutex_);

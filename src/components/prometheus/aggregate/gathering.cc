@@ -85,15 +85,16 @@ bool Gathering::join(Histogram& histogram, InputNumber input) {
   return true;
 }
 
-// A part may be gone for good, as when its sender begins to drop it. The parts are then learnt
-// anew.
+// A histogram's series may be gone for good, as when its sender begins to drop it. The expected set
+// of series is then learnt anew.
 void Gathering::note_new_scrape(Histogram& histogram, uint32_t now_s, const Timing& timing) {
   const int64_t timeout_ms =
       std::max(2 * timing.delay_max_ms,
                histogram.is_proven || histogram.expected_parts > 0 ? timing.stale_after_ms / 2 : 0);
   const int64_t gap_ms = (int64_t{now_s} - std::exchange(histogram.arrived_s, now_s)) * 1000;
   if (histogram.scrapes.empty()) return;
-  // A silence of the whole sender counts little, since it doesn't show that single parts are gone.
+  // A pause of the whole sender adds little to the wait, as it doesn't show that any series is
+  // gone.
   histogram.waited_ms += std::clamp(gap_ms, int64_t{0}, timeout_ms / 3 + 1);
   if (histogram.waited_ms <= timeout_ms) return;
   release_all(histogram);
@@ -121,7 +122,7 @@ void Gathering::release_complete(Histogram& histogram) {
   }
 }
 
-// If only some parts end, the others count with their next scrape, unless they end there too.
+// If only some series of a histogram end, the others are counted with their next scrape, if any.
 void Gathering::release(Histogram& histogram, Scrapes::iterator scrape) {
   std::vector<InputNumber> ended;
   for (const Held& held : scrape->second.samples)

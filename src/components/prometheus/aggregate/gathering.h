@@ -28,7 +28,7 @@ class Gathering {
   struct Pending {
     InputNumber input = 0;  // One of the histogram's parts.
     int64_t oldest_ms = 0;
-    uint32_t arrived_s = 0;  // When its newest scrape began to arrive.
+    uint32_t arrived_s = 0;  // When the histogram's newest scrape began to arrive.
   };
 
   // The parts of one histogram have the same id. It is 0 for an input that needn't wait for others.
@@ -37,12 +37,12 @@ class Gathering {
   bool knows(uint64_t id) const { return histograms_.contains(id); }
   // Tells whether the other parts of its histogram wait for the input.
   bool is_member(InputNumber input) const;
-  // Returns the parts that the input's histogram is known to have.
+  // Returns the known series of the classic histogram that the input belongs to.
   std::span<const InputNumber> parts_with(InputNumber input) const {
     const auto found = histograms_.find(id_of(input));
     return found != histograms_.end() ? found->second.parts : std::span<const InputNumber>();
   }
-  // Adds a part from stored totals, which name all parts of their histograms.
+  // Adds a series of a classic histogram from the saved state, which lists all its series.
   void adopt(InputNumber input, uint64_t id);
   // Drops the input's samples, and waits for it no longer.
   void remove(InputNumber input);
@@ -54,7 +54,7 @@ class Gathering {
   // Releases the scrapes that are complete, and drops those older than the last counted sample.
   std::vector<Pending> review(uint32_t now_s,
                               const std::function<int64_t(InputNumber)>& counted_until_ms);
-  // Stops waiting for unknown parts of the chosen histograms, because their totals are leaving.
+  // Stops waiting for unknown series of the chosen histograms, before a handover or a stop.
   void hurry(const std::function<bool(InputNumber)>& is_chosen);
   // Returns when the newest scrape of the input's histogram began to arrive, or 0 if none waits.
   uint32_t arrived_s(InputNumber input) const;
@@ -71,13 +71,13 @@ class Gathering {
   };
   struct Scrape {
     uint32_t arrived_s = 0;
-    std::vector<Held> samples;  // Sorted by input.
+    std::vector<Held> samples;  // The samples are sorted by input number.
   };
   using Scrapes = std::map<std::pair<Replica, int64_t>, Scrape>;
   struct Histogram {
     std::vector<InputNumber> parts;  // Sorted by input number.
     Scrapes scrapes;
-    uint32_t known_from_s = 0;  // Further parts may appear until this time; 0 afterwards.
+    uint32_t known_from_s = 0;  // New series may join until then; 0 afterwards.
     uint32_t arrived_s = 0;
     uint32_t expected_parts = 0;
     int64_t waited_ms = 0;  // How long scrapes have kept coming since the last complete one.

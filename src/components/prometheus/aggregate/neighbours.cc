@@ -1,5 +1,5 @@
-// A result follows its rule to another component, which goes on with it as after a restart. Two
-// components would otherwise end and begin the same series, each in its own time.
+// When a rule moves to another component, that one continues the rule's results as after a restart.
+// Otherwise the two components would end and begin the same series at different times.
 #include "components/prometheus/aggregate/neighbours.h"
 
 #include <algorithm>
@@ -32,7 +32,7 @@ std::set<uint64_t> Aggregator::leave_neighbours(std::optional<int64_t> ran_since
   return keys;
 }
 
-// Only rules added by this load count. An older rule has other sources, and replaces nothing.
+// Only rules added by this reload count. An older rule has other inputs, and replaces nothing.
 std::set<uint64_t> Aggregator::new_rules(int64_t after_ms) {
   constexpr int64_t load_time_max_ms = 10'000;
   const MutexLock lock(mutex_);
@@ -133,7 +133,7 @@ Aggregator::Estate Aggregator::release(const std::unordered_set<uint64_t>& chose
       table_.input(number).reading = {};
     }
   });
-  closed_ms_ = 0;  // Both components then save the move within a second.
+  closed_ms_ = 0;  // Both aggregators then save their state within a second.
   return estate;
 }
 

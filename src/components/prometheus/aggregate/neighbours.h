@@ -10,7 +10,7 @@ namespace alloy::prometheus::aggregate {
 class Aggregator;
 
 struct Neighbours {
-  Mutex mutex;  // Locked before an aggregator's mutex.
+  Mutex mutex;  // Lock this mutex before an aggregator's mutex.
   std::vector<Aggregator*> all GUARDED_BY(mutex);
 };
 

@@ -36,7 +36,7 @@ class PassedSeries {
 
   const SeriesStore& store_;
   std::vector<Entry> entries_;  // Indexed by the series' slot.
-  std::vector<Entry> stored_;   // Sorted by hash. An entry ends when its series comes.
+  std::vector<Entry> stored_;   // Sorted by hash. An entry is used up when its series arrives.
   std::vector<Label> labels_;
 };
 

@@ -48,7 +48,7 @@ void make_room(Progress& progress, int64_t intervals) {
   progress.intervals_bound = present + intervals;
 }
 
-// Returns how many further buckets it takes to give each interval until this time its own window.
+// Returns how many buckets are copied if each interval up to `until_ms` gets its own window.
 size_t buckets_to_copy(const Window& row, int64_t until_ms) {
   if (row.first_ms() > until_ms) return 0;
   const int64_t copies = row.end_ms <= until_ms ? row.intervals - 1

@@ -13,7 +13,7 @@
 namespace alloy::prometheus::aggregate {
 
 inline constexpr int64_t never = INT64_MIN;
-// Times lie between 0 and this, so their sums and differences can't overflow.
+// Timestamps lie between 0 and this limit, so their sums and differences can't overflow.
 inline constexpr int64_t time_max_ms = int64_t{1} << 50;
 // Samples that are dated further ahead of the clock are invalid.
 inline constexpr int64_t future_max_ms = 10 * 60'000;
@@ -36,17 +36,17 @@ struct Timing {
   // Intervals end at multiples of their length, so all nodes use the same timestamps.
   int64_t end_until(int64_t time_ms) const { return time_ms - time_ms % interval_ms; }
   int64_t end_from(int64_t time_ms) const { return end_until(time_ms + interval_ms - 1); }
-  // Returns how long a sample counts if its series has one every `step_ms`.
+  // Returns how long a sample stays valid if its series has one every `step_ms`.
   int64_t lifetime_ms(int64_t step_ms) const { return std::max(stale_after_ms, step_ms * 5 / 2); }
-  // A sum whose gauges switch to raw is sent this long ahead, so that a backend has it in time.
+  // A sum whose gauges stop being aggregated is sent this much early, to reach the backend in time.
   int64_t lead_ms() const { return std::min({interval_ms / 4, delay_max_ms / 2, int64_t{15'000}}); }
-  // Gauges announce their switch at least this long ahead, so that the sum's owner knows in time.
+  // A gauge announces its switch at least this long ahead, so the node with its sum knows in time.
   int64_t notice_ms() const { return lead_ms() + std::min(2 * lead_ms(), transit_max_ms); }
   // Tells whether a gauge's last value stays valid through the notice period of any switch.
   bool has_time_for_notice(int64_t step_ms) const {
     return 2 * step_ms + notice_ms() + interval_ms < std::min(stale_after_ms, future_max_ms);
   }
-  // Returns when a gauge can switch between results or to raw, if that is known at `time_ms`.
+  // Returns when a gauge can move to another result or out of aggregation, if decided at `time_ms`.
   int64_t switch_after(int64_t time_ms, int64_t step_ms) const {
     return end_from(time_ms + (has_time_for_notice(step_ms) ? notice_ms() : 0));
   }
@@ -85,7 +85,7 @@ struct InputValues {
   double sum = 0;
   double min = 0;
   double max = 0;
-  std::vector<double> all = {};                  // Only needed for quantiles, and not saved.
+  std::vector<double> all = {};                  // All values, for quantiles only; not saved.
   std::unique_ptr<Buckets> histogram = nullptr;  // The sum of gauge histograms.
 
   void add(double value);
@@ -105,19 +105,19 @@ struct Window {
 
   int64_t end_ms = 0;  // The end of the last interval.
   int64_t intervals = 1;
-  int64_t interval_ms = 1;  // Only matters if the window has several intervals.
-  Amount increase = {};     // Divided equally among the intervals.
+  int64_t interval_ms = 1;  // Only matters if `intervals` exceeds 1.
+  Amount increase = {};     // The total, divided equally among the intervals.
   InputValues values = {};  // The same for all intervals.
 };
 
 // Says whether the interval ends between a point and its predecessor get interpolated points.
 enum class Gap : uint8_t { empty, filled };
 
-// A raw value of a counter that is its result's only input and has the same labels.
+// An unaggregated value of a counter that is its aggregate's only input and has the same labels.
 struct OwnPoint {
   int64_t time_ms = 0;
   Amount amount;
-  bool is_provisional = false;  // The newest sample, only needed if no other follows.
+  bool is_provisional = false;  // The newest sample; only sent if no other follows.
   Gap gap = Gap::empty;
 };
 
@@ -128,16 +128,16 @@ struct Progress {
   struct Span {
     int64_t from_ms = 0;
     int64_t to_ms = 0;
-    int64_t closed_ms = never;   // Nothing up to this time may be counted, as with `sent_ms`.
+    int64_t closed_ms = never;   // Nothing up to this time may be counted.
     int64_t counted_ms = never;  // Another process was responsible before this time.
     int64_t step_ms = 0;
     int64_t arrived_ms = 0;
   };
 
-  // Divides an increase among the intervals of its span.
+  // Distributes a counter's increase over the output intervals that its time span covers.
   Counted spread(Amount increase, Span span, const Timing& timing);
-  // Notes the values of a result's only counter at the span's interval ends, and on both sides of a
-  // reset. They stay between the two samples' values, so raw samples fit in anywhere.
+  // Records the values of an aggregate's only counter at each interval end in the span, and around
+  // a reset. They stay between the two samples' values, so unaggregated samples fit in anywhere.
   void trace_own(Amount before, Amount increase, Amount after, Span span, const Timing& timing);
   // Adds the counter's interpolated value at this interval end, if that lies in a filled gap.
   void pin_own_point(int64_t end_ms);
@@ -151,7 +151,7 @@ struct Progress {
   void separate_until(int64_t time_ms);
   // Removes the windows until this time, and returns the sum of their increases.
   Amount take_until(int64_t time_ms);
-  // Returns the part of `late` that belongs into a point at this time.
+  // Returns the share of the late increases that goes into the point at this time.
   Amount take_late(int64_t time_ms);
   void begin_at(int64_t time_ms) {
     if (!is_open && (began_ms == never || time_ms < began_ms)) began_ms = time_ms;
@@ -162,7 +162,7 @@ struct Progress {
   bool has_point_at(int64_t end_ms) const {
     return end_ms >= former_until_ms || end_ms % former_interval_ms == 0;
   }
-  // Returns the time until which an increase comes too late.
+  // Returns the time up to which output is final, so that older increases come too late.
   int64_t closed_ms() const { return before_stop_ms != never ? before_stop_ms : sent_ms; }
   // Returns the time from which the increase of the next point was counted.
   int64_t unsent_from_ms() const { return std::max(is_open ? sent_ms : closed_ms(), began_ms); }
@@ -171,8 +171,8 @@ struct Progress {
 
   int64_t sent_ms = never;       // The timestamp of the last value or staleness marker.
   int64_t left_open_ms = never;  // The last gauge point of a failed owner. It isn't saved.
-  // If the total's last sample was a marker or sent at a stop (see Closing), this is the timestamp
-  // before it. Increases after that time aren't late.
+  // If the total's last sample was a staleness marker or sent at a stop (see Closing), this is the
+  // timestamp of the sample before it. Increases after that time aren't late.
   int64_t before_stop_ms = never;
   // The newest sample whose increase has been counted had this time.
   int64_t newest_ms = never;
@@ -180,24 +180,24 @@ struct Progress {
   int64_t began_ms = never;    // When counting began, as long as nothing has been sent since.
   int64_t zero_ms = 0;         // When the total was last zero, or 0 if that isn't known.
   int64_t first_point_ms = 0;  // Earlier intervals lack inputs, so they get no point.
-  // Before this time, the inputs are only known at the ends of intervals of a former length.
+  // Before this time, input values are only known at multiples of the previous interval length.
   int64_t former_until_ms = 0;
   int64_t former_interval_ms = 1;
   // When the totals were written into a record. It keeps a repeated record from counting twice.
   int64_t written_ms = never;
   bool is_open = false;         // Values were sent, and no staleness marker after them.
-  bool must_restart = false;    // It isn't known which total the backend has.
-  bool is_replaced = false;     // The records of `written_ms` were newer than the local state.
+  bool must_restart = false;    // The total that the backend has is unknown.
+  bool is_replaced = false;     // The records of `written_ms` have replaced older local state.
   bool is_copy = false;         // The state is a backup (copies.h), which a handover replaces.
-  bool is_own = false;          // The result repeats the values of its only, equally named series.
-  bool is_handed_over = false;  // The former owner has passed on all it counted and sent.
-  Amount sent;                  // The last total.
+  bool is_own = false;          // The result mirrors its only input, which has the same name.
+  bool is_handed_over = false;  // The previous owner node has transferred all its state.
+  Amount sent;                  // The last total that was sent.
   // Increases of intervals that were already closed. They are added bit by bit until
   // `late_until_ms`, because all at once they would be a spike.
   Amount late;
   int64_t late_until_ms = 0;
   std::vector<Window> windows;  // Sorted by time, without overlap.
-  int64_t intervals_bound = 0;  // An upper bound of the open intervals, to avoid counting.
+  int64_t intervals_bound = 0;  // At least the number of open intervals; saves counting them.
   // The points are sorted by time. They aren't saved, since the next point makes up for them.
   std::vector<OwnPoint> own_points;
 };

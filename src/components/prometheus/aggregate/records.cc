@@ -28,7 +28,7 @@ enum RecordField : uint8_t {
   windows_field,
   zero_time_field,
   replica_field,
-  replica_input_field,  // Older releases would mix the replicas, and see resets.
+  replica_input_field,  // Separate, or older releases would mix replicas and see resets.
   contest_field,
   shared_field,
   copy_field,
@@ -114,8 +114,8 @@ int64_t read_time(ProtobufReader& in) {
   return time_ms == never ? never : std::clamp(time_ms, int64_t{0}, time_max_ms);
 }
 
-// All unsent increases are one amount here, as older releases need it. The amount belongs to the
-// time of writing, unless the windows follow.
+// Unsent increases are stored as one amount, as older releases need. It counts for the time of
+// writing, unless the record also has its time windows.
 bool read_progress(std::string_view bytes, Record& record) {
   ProtobufReader in(bytes);
   Progress& progress = record.progress.emplace();
@@ -368,7 +368,7 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
     append_double(field_, window.values.min);
     append_double(field_, window.values.max);
   }
-  // Oversized windows are left out. The record still has their total, and fits into a message.
+  // Oversized time windows are omitted to fit into a message. The record still has their total.
   constexpr size_t windows_bytes_max = 4 << 20;
   if (field_.size() > windows_bytes_max) return;
   protobuf::append_bytes_field(record_, windows_field, field_);
@@ -382,7 +382,7 @@ void RecordWriter::add_windows(const Progress& progress, int64_t interval_ms, in
 
 void RecordWriter::add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
                              Replica replica) {
-  // This runs for each series at each closing, so the text grows only once.
+  // This runs for each series in each interval, so the fields are appended in one piece.
   char bytes[48];
   char* const fields = bytes + 2;
   std::memcpy(fields, &id, 8);
@@ -446,7 +446,8 @@ std::string with_series_in_order(std::string_view samples) {
     if (record.inputs.empty()) return;
     const Reading& sample = record.inputs.front().reading;
     entry.series = {record.inputs.front().id, record.replica};
-    // A gauge that is dated ahead for its move must stay in front of its further samples.
+    // A gauge sample that was postdated for a move must still sort before the gauge's later
+    // samples.
     entry.age = {sample.arrived_s, sample.is_moved() ? never : sample.time_ms};
   });
   ASSERT(read.has_value());

@@ -40,7 +40,7 @@ struct Reading {
   // marker, the flag says that the series is routed elsewhere from now on. On a gauge that has
   // ended, it says that the gauge is sent raw.
   bool is_start : 1 = false;
-  bool is_scraped : 1 = false;  // The timestamp is a scrape's, and the step its interval.
+  bool is_scraped : 1 = false;  // The time and `step_ms` are those of a scrape.
 };
 
 // A hash of the value of `replica_label`, or 0 for a series without it.
@@ -52,8 +52,8 @@ struct RecordHead {
   Kind declared = Kind::unknown;  // The type according to the metadata.
   bool is_shared = false;         // The result has series of targets that the nodes share.
   bool has_results = false;       // Some inputs come from another aggregation.
-  bool is_recalled = false;       // The type was declared only for other results of its name.
-  uint32_t type_due_s = 0;        // When the type is due, if samples may arrive before it.
+  bool is_recalled = false;       // The type was declared only for other aggregates of this name.
+  uint32_t type_due_s = 0;        // When the metric type is expected, if it may come late.
 };
 
 // A counter that was forgotten after a long silence. If it returns, its value is no increase.
@@ -77,14 +77,14 @@ struct Record {
   RecordHead head;
   std::vector<Label> labels;         // The texts are views into the encoded record.
   std::string_view recipe;           // A view into the record. Older releases don't send it.
-  std::optional<Progress> progress;  // Missing if the inputs are still to be counted.
+  std::optional<Progress> progress;  // Unset if the inputs haven't been aggregated yet.
   std::vector<Input> inputs;
   int64_t interval_ms = 0;             // The windows have this length. Older releases leave it 0.
-  int64_t mixed_ms = 0;                // When a member may last have sent the result's series raw.
-  std::optional<Forgotten> forgotten;  // If set, the record has nothing else.
+  int64_t mixed_ms = 0;                // When a node may last have sent the inputs unaggregated.
+  std::optional<Forgotten> forgotten;  // If set, the record's other fields are unused.
   Replica replica = 0;                 // The sender of the samples.
   bool is_contested = false;  // The other node sends a raw series with the result's labels.
-  // The counter moves to another result with this sample. It may never have been in this result.
+  // With this sample the counter moves to another aggregate. It may never have been in this one.
   bool is_parting = false;
 };
 
@@ -98,7 +98,7 @@ class RecordWriter {
   void add_windows(const Progress& progress, int64_t interval_ms, int64_t mixed_ms);
   void add_input(uint64_t id, const Reading& reading, const Buckets* histogram,
                  Replica replica = 0);
-  // The id belongs to the input that was added last.
+  // Adds the id of the histogram being gathered to the input that was added last.
   void add_gathering_id(uint64_t id);
   void add_contest();
   // Must be the last call before end(). Older releases see a record without samples.

@@ -12,10 +12,10 @@ class ReplicaChoice {
  public:
   enum class Verdict : uint8_t { counts, takes_over, duplicate };
 
-  // `last` is the newest sample of the series that has counted.
+  // Decides whether a replica's sample is counted. `last` is the newest counted sample.
   Verdict judge(Replica sender, const Reading& sample, const Reading& last, const Timing& timing);
-  // Judges a sample of a gauge that is dated ahead. All values count, but only the marker of the
-  // last sender does.
+  // Tells whether a gauge's sample that is dated ahead for a move counts. All values do, but a
+  // staleness marker only if no other replica still sends values.
   bool counts_before_move(Replica sender, const Reading& sample);
   bool has_ended_before_move() const { return has_ended_before_move_; }
   bool is_made() const { return chosen_ != 0; }
@@ -28,11 +28,11 @@ class ReplicaChoice {
 
  private:
   Replica chosen_ = 0;
-  bool has_resigned_ = false;  // The chosen sender sent a marker while another went on.
+  bool has_resigned_ = false;  // The chosen replica sent a staleness marker; another went on.
   bool has_ended_before_move_ = false;
-  int64_t ended_ms_ = never;  // The time of the staleness marker that has counted.
+  int64_t ended_ms_ = never;  // The time of the staleness marker that was accepted.
   int64_t marker_ms_ = never;
-  int64_t other_ms_ = never;  // The time of the last value of another sender, unless that ended.
+  int64_t other_ms_ = never;  // Another replica's last sample time, unless it ended.
 };
 
 }  // namespace alloy::prometheus::aggregate

@@ -6,7 +6,7 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// All results of a silent sender may be filled in at once, so they get few points.
+// A silent sender's results may all be interpolated at once, so points are at least this far apart.
 constexpr int64_t filling_step_min_ms = 60'000;
 // A backend may refuse older points.
 constexpr int64_t filled_max_ms = 15 * 60'000;
@@ -87,8 +87,8 @@ Results::Results(Table& table, const Closings& closings, int64_t now_ms)
   end_family(table.store());
 }
 
-// Names the types of the outputs. Totals that lack the buckets or the count of their histogram are
-// plain counters.
+// Sets the metric types of the outputs. Totals that lack the buckets or the count of their
+// histogram are plain counters.
 void Results::end_family(const SeriesStore& store) {
   constexpr size_t samples_per_batch = 10'000;
   const auto has_suffix = [&](std::string_view suffix) {
@@ -118,7 +118,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   Progress& progress = group.progress;
   const int64_t sent_before_ms = progress.sent_ms;
   add_intervals(subject, closing);
-  // Adds points across the wait for silent series, since no query sees an increase over such a gap.
+  // Fills the time spent waiting for silent series with points, or queries would miss the increase.
   if (closing.makes_up && closing.last_ms != never && progress.is_open) {
     const Timing& timing = subject.table.timing();
     const int64_t step_ms = timing.end_from(filling_step_min_ms);
@@ -139,7 +139,7 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
     }
   }
   if (closing.marker_ms == never || !progress.is_open) return;
-  // The last value of a counter that has left mustn't wait for the end of its interval.
+  // A counter that has ended sends its last value at once, not at the end of its interval.
   if (group.is_total() && group.has_own_values() && !progress.own_points.empty()) {
     InputValues none;
     const int64_t last_ms = std::max(progress.own_points.back().time_ms, progress.sent_ms);
@@ -150,12 +150,13 @@ void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms
   add_departures(subject, marker_ms, {});
   // Floats may be sent before histograms, so a float marker waits until those have left.
   if (group.form != Group::Form::number && progress.sent_ms != sent_before_ms) return;
-  // After so long, queries have ended the series by themselves. A marker would hide its last point.
+  // Queries drop a series after their lookback time; a staleness marker would then hide its last
+  // point.
   if (now_ms - progress.sent_ms < lookback_ms - subject.table.timing().interval_ms ||
       group.ended_ms >= progress.sent_ms) {
     for (const SeriesRef& series : group.outputs) add(series, marker_ms, stale_marker());
   }
-  // A marker has no value, so the next point can still have all that was counted since the last.
+  // A staleness marker has no value, so the next point gets all counts since the last real point.
   if (group.is_total()) {
     progress.before_stop_ms = progress.closed_ms();
     progress.skip_until(marker_ms + 1);
@@ -170,7 +171,8 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
   if (closing.until_ms < closing.from_ms) return;
   for (const InputNumber number : subject.live)
     subject.table.add_last_value(number, closing.from_ms, closing.until_ms + 1);
-  // Each window must be sent whole or not at all, and its points must lie on one line.
+  // Cut the progress at window boundaries, so that each window is sent whole or not at all, and its
+  // points lie on one straight line.
   progress.cut_after(closing.from_ms - 1);
   progress.cut_after(closing.until_ms);
   if (!progress.late.is_zero()) {
@@ -204,7 +206,7 @@ void Results::add_intervals(Subject& subject, const Closing& closing) {
     progress.sent_ms = std::max(progress.sent_ms, timing.end_until(closing.until_ms));
 }
 
-// While all series of a sum count in other results, the sum is ended so that none counts twice.
+// Ends a gauge's sum while all its input series count in other results, so none counts twice.
 void Results::end_vacant_gauge(Subject& subject, const Closing& closing, int64_t before_ms) {
   Group& group = subject.group;
   if (group.is_total() || !group.progress.is_open || group.form != Group::Form::number) return;
@@ -219,7 +221,7 @@ void Results::end_vacant_gauge(Subject& subject, const Closing& closing, int64_t
 }
 
 void Results::add_departures(Subject& subject, int64_t until_ms, const InputValues& staying) {
-  // The point or marker that follows keeps their series alive.
+  // The point or staleness marker that is added next keeps these points' series alive.
   for (const auto& [series, time_ms, value] :
        subject.table.take_departures(subject.group, subject.inputs, until_ms, staying))
     parts_.back().points.push_back({series, time_ms, value});
@@ -258,7 +260,7 @@ void Results::add_point(Subject& subject, int64_t time_ms, Amount increase, Inpu
     add_total(subject, time_ms, std::move(increase), total);
     if (gap == Gap::filled && total != nullptr) fill_gap();
   } else {
-    // The backend now has another value than a former total, which therefore can't go on.
+    // The backend's last value now differs from the earlier total, so the total must restart.
     group.progress.sent = {};
     group.progress.must_restart = true;
   }
@@ -326,13 +328,14 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
       (is_native ? !total.histogram || is_worse_than(*total.histogram, *increase.histogram)
                  : is_too_large(total.value, increase.value));
   if (is_new || restarts) {
-    // The zero can't be dated before a marker, so increases up to the marker count as late.
+    // A total's initial zero can't precede a staleness marker, so earlier increases count as late.
     if (since_ms < progress.sent_ms) {
       progress.before_stop_ms = never;
       progress.spread(increase.take(share_of(progress.sent_ms - since_ms, time_ms - since_ms)),
                       {.from_ms = since_ms, .to_ms = progress.sent_ms}, timing_);
     }
-    // A clear fall shows the reset by itself, and a zero would make irate() 0 for an interval.
+    // A clear drop shows the reset without a zero sample, which would make irate() 0 for an
+    // interval.
     const bool falls = !is_new && !is_native && progress.is_open &&
                        (increase.value < total.value / 2 || total.value == 0);
     total = {};

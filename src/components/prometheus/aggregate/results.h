@@ -25,7 +25,7 @@ class Results {
   // Computes the outputs of all groups that are ready, and notes in the table that they were sent.
   Results(Table& table, const Closings& closings, int64_t now_ms);
 
-  // A batch isn't empty, and only lasts for the call.
+  // Calls `visit` with each batch, which is never empty and only valid during the call.
   void for_each_batch(const std::function<void(const Batch&)>& visit);
   // Removes the samples of the chosen series, and returns their number.
   size_t remove(const std::function<bool(const Series&)>& is_chosen);
@@ -38,7 +38,7 @@ class Results {
     const NativeHistogram* histogram = nullptr;
     int64_t zero_ms = never;  // Only a total has a start time.
     uint32_t filled = 0;      // The number of interpolated points before this one.
-    uint32_t distance = 0;    // How far back in the list the series' previous point is.
+    uint32_t distance = 0;    // The distance back to the series' previous point.
   };
   // A set of points that never splits the parts of a classic histogram.
   struct Part {
@@ -52,7 +52,7 @@ class Results {
   struct Subject {
     Table& table;
     Group& group;
-    std::span<const InputNumber> inputs;  // Owned by Table::for_each_group().
+    std::span<const InputNumber> inputs;  // Table::for_each_group() owns the inputs.
     std::vector<InputNumber> live = {};   // The inputs that have neither ended nor become idle.
     std::optional<Buckets> layout = {};   // The finest layout that the live histograms share.
   };
@@ -73,7 +73,7 @@ class Results {
 
   Timing timing_;
   std::vector<Part> parts_;
-  std::vector<const Group*> family_;  // The last groups, which have the same owner key.
+  std::vector<const Group*> family_;  // The latest groups; all share one owner key.
   std::vector<SeriesRef> series_;
   std::deque<NativeHistogram> natives_;
 };

@@ -38,12 +38,12 @@ std::string birth_of_totals(const std::string& folder) {
 }  // namespace
 
 Result<std::string> read_state(const std::string& folder, Duration age_max, uint64_t bytes_max) {
-  // While the component was missing, one with another name may have sent the same results.
+  // While this component was absent, one with another name may have sent the same aggregates.
   std::error_code ignored;
   if (std::filesystem::exists(std::filesystem::path(folder) / unowned_mark, ignored) &&
       std::filesystem::remove(totals_file(folder).path, ignored))
     return fail("the program has run without this component");
-  // Older releases leave no file "run", and their totals always go on.
+  // Older releases wrote no file named "run", so their saved totals are always continued.
   const auto identity = read_file(folder + "/run_identity");
   std::error_code missing;
   const auto written = std::filesystem::last_write_time(totals_file(folder).path, missing);

@@ -28,13 +28,13 @@ Result<> write_state(const std::string& folder, std::string records, Moment mome
 // Tells whether the last run ended without saving its state at a stop. Call it before read_state().
 bool has_crashed_since_state(const std::string& folder);
 
-// Replaces the totals by a mark that other nodes may go on with the results. write_state() removes
-// the mark.
+// Replaces the saved totals by a marker file, which says that other nodes may continue the results.
+// write_state() removes the marker.
 Result<> mark_state_shared(const std::string& folder);
 bool is_state_shared(const std::string& folder);
 
 // An orderly stop saves the memory limit, under which the totals evidently fit. Only the next start
-// gets it and later ones get 0, so that oversized totals can't crash every start.
+// reads that limit, and later ones get 0, so oversized totals can't crash every start.
 Result<> write_proven_limit(const std::string& folder, uint64_t limit);
 uint64_t take_proven_limit(const std::string& folder);
 
@@ -47,8 +47,8 @@ Result<> write_replica_label(const std::string& folder, std::string_view label);
 std::string read_destinations(const std::string& folder);
 Result<> write_destinations(const std::string& folder, std::string_view key);
 
-// See Aggregator::settled_rules(). The key is empty for a new component, and missing if an earlier
-// release has left the totals. Ask it before read_state().
+// Reads the key of Aggregator::settled_rules(). It is empty for a new component, and missing if an
+// earlier release has left the totals. Call this before read_state().
 std::optional<std::string> read_settled_rules(const std::string& folder);
 Result<> write_settled_rules(const std::string& folder, std::string_view key);
 
@@ -56,7 +56,7 @@ Result<> write_settled_rules(const std::string& folder, std::string_view key);
 std::string read_passed_series(const std::string& folder);
 Result<> write_passed_series(const std::string& folder, std::string saved);
 
-// See Table::misleading_names(). The set is empty if the file is damaged.
+// Reads the stored Table::misleading_names(). The set is empty if the file is damaged.
 std::set<uint64_t> read_misleading_names(const std::string& folder);
 Result<> write_misleading_names(const std::string& folder, const std::set<uint64_t>& names);
 

@@ -29,7 +29,7 @@ uint32_t take_free(std::vector<Entry>& entries, std::vector<uint32_t>& free) {
   return number;
 }
 
-// A gauge begins anew, because its copy may have series that have ended since.
+// A gauge's copied state isn't used, because it may have series that have ended since.
 bool needs_copy(const Group& group, const Progress& copy) {
   if (!group.is_total() && !copy.sent.histogram) return false;
   return !group.has_state || (group.progress.is_copy && copy.sent_ms >= group.progress.sent_ms);
@@ -71,7 +71,7 @@ void Table::declare(Group& group, Kind told, int64_t now_ms) {
   group.disputed_s = 0;
   if (was_total == group.is_total() || !group.has_state) return;
   Progress& progress = group.progress;
-  // The open intervals were counted for the other type.
+  // The open intervals were aggregated for the former metric type, so they are skipped.
   if (!progress.windows.empty()) progress.skip_until(progress.windows.back().end_ms + 1);
   progress.began_ms = never;
   progress.late = {};
@@ -93,8 +93,8 @@ void Table::set_rules(std::vector<RulePointer> rules) {
   }
 }
 
-// Ends a sum that a failed owner has left open, since without its rule no sample may come to end
-// it. If a raw series continues under the sum's labels, a marker would be out of order.
+// Ends a sum that a failed owner node left open, since without its rule no sample may come to end
+// it. If a raw series continues under the sum's labels, a staleness marker would be out of order.
 void Table::end_if_abandoned(Group& group) {
   Progress& progress = group.progress;
   if (progress.left_open_ms == never || progress.sent_ms != never || group.is_own_input ||
@@ -207,7 +207,7 @@ void Table::offer_rule(Group& group, const Record& record) {
 void Table::set_rule(Group& group, RulePointer rule) {
   const bool is_same = group.rule && group.rule->recipe == rule->recipe;
   group.head.rule_key = rule->key;
-  // The open intervals lack the values that other outputs need.
+  // After a rule change, the open intervals lack the values that the new outputs need.
   const bool lacks_values = group.rule && !is_same && group.is_total();
   group.rule = std::move(rule);
   if (lacks_values && !group.progress.windows.empty())
@@ -248,14 +248,14 @@ bool Table::adopt(const Record& record, int64_t now_ms, size_t room) {
   if (theirs.is_copy && !needs_copy(group, theirs)) {
     if (!group.is_total() && theirs.is_open && !theirs.is_own)
       group.progress.left_open_ms = theirs.sent_ms;
-    if (group.is_here) end_if_abandoned(group);  // Until then, its owner may hand it over.
+    if (group.is_here) end_if_abandoned(group);  // Else its owner node may still hand it over.
     return true;
   }
   if (group.progress.is_copy && !(theirs.is_copy && theirs.written_ms == group.progress.written_ms))
     group.progress = {};
   group.has_state = true;
   group.lost_markers = {.adopted_s = theirs.is_copy ? static_cast<uint32_t>(now_ms / 1000) : 0};
-  // An adopted total continues from the readings that come with it, even where ours are newer.
+  // An adopted total continues from the last samples that come with it, even if ours are newer.
   const bool is_further_record = theirs.written_ms == group.progress.written_ms;
   group.progress.is_replaced = is_further_record ? group.progress.is_replaced && !group.is_here
                                                  : theirs.sent_ms > group.progress.sent_ms;
@@ -300,7 +300,7 @@ void Table::adopt_input(const Record& record, const Record::Input& input, int64_
   if (input.reading.time_ms <= reading.time_ms) return;
   reading = input.reading;
   if (input.gathering_id != 0) gathering_.adopt(number, input.gathering_id);
-  // The time on disk or on the way doesn't make a sample overdue.
+  // Time that the state spent on disk or in transit doesn't make a sample overdue.
   const int64_t away_s = std::max(now_ms - record.progress->written_ms, int64_t{0}) / 1000;
   if (reading.arrived_s != 0)
     reading.arrived_s = static_cast<uint32_t>(std::min(reading.arrived_s + away_s, now_ms / 1000));

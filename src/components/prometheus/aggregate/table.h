@@ -50,17 +50,18 @@ struct LostMarkers {
     return reading.arrived_s <= adopted_s && reading.time_ms < resumed_ms && !reading.is_scraped;
   }
 
-  uint32_t adopted_s = 0;  // When the saved state was taken over, or 0 if it lacks no markers.
+  // When the saved state was taken over; 0 if it lacks no staleness markers.
+  uint32_t adopted_s = 0;
   // The arrival time and the timestamp of the first sample after the state was adopted.
   uint32_t resumed_s = 0;
   int64_t resumed_ms = never;
 };
 
-// One result, with all of its outputs.
+// One aggregate, with all of its output series.
 struct Group {
   enum class Form : uint8_t { number, histogram, gauge_histogram };
 
-  // The rule's type counts most, then the metadata, then the name.
+  // Returns the metric type: the rule's, else the one in the metadata, else a guess by name.
   Kind kind() const {
     if (rule && rule->kind != Kind::unknown) return rule->kind;
     return head.declared != Kind::unknown ? head.declared : guessed;
@@ -109,12 +110,12 @@ struct Group {
   RecordHead head;
   // The rule may be a former one or that of another node. It is null if it isn't known.
   RulePointer rule;
-  std::vector<SeriesRef> outputs;   // One for each output of the rule.
+  std::vector<SeriesRef> outputs;   // One series per output of the rule.
   std::vector<double> last_values;  // What each output has last sent, or NaN.
   Kind guessed = Kind::gauge;
   Form form = Form::number;
   bool is_here = true;           // This node counts the samples and sends the result.
-  bool has_state = false;        // This node has counted or adopted something.
+  bool has_state = false;        // This node has counted samples or adopted state.
   bool is_part = false;          // The result may be a part of a classic histogram.
   bool is_rule_matched = false;  // `rule` has matched a series since the rules changed.
   bool asks_type = false;        // The next sample checks whether a type has been declared by now.
@@ -127,19 +128,19 @@ struct Group {
   // Without a disagreement, `disputed_s` is 0.
   uint32_t agreed_s = 0;
   uint32_t disputed_s = 0;
-  uint32_t first_arrived_s = 0;  // When its first samples came, as far as this node has seen.
+  uint32_t first_arrived_s = 0;  // When this node first saw samples for the group.
   uint32_t inputs = 0;
-  uint32_t parts_min = 0;  // See Gathering::hold().
+  uint32_t parts_min = 0;  // The number of series in the result's smallest histogram.
   uint32_t step_ms = 0;    // The inputs' longest sample interval at the last check.
   // How often the inputs have risen and fallen, which tells whether a guessed type is plausible.
   uint32_t rises = 0;
   uint32_t falls = 0;
-  uint32_t resets = 0;       // How often one of its counters was reset.
+  uint32_t resets = 0;       // How often an input counter was reset.
   uint32_t restarts = 0;     // How often the total had to begin at zero again.
   int64_t ended_ms = never;  // The time of the newest staleness marker of an input.
-  uint32_t arrived_s = 0;    // When its last sample came.
-  // After the last outage of all inputs: when the first input came back, and the timestamp of the
-  // newest sample before the outage.
+  uint32_t arrived_s = 0;    // When the group's last sample arrived.
+  // These describe the last outage of all inputs: when the first input came back, and the timestamp
+  // of the newest sample before the outage.
   uint32_t returned_s = 0;
   int64_t outage_ms = never;
   Progress progress;
@@ -174,17 +175,17 @@ class Table {
   InputNumber add_input(uint64_t id, GroupNumber group, uint32_t now_s);
   // Returns null if there is no such result.
   Group* find_group(std::span<const Label> result);
-  // The lookup reads all labels, so the inputs of a record share one call.
+  // The lookup reads all labels, so call it once per record, not for each of its inputs.
   GroupNumber find_or_add_group(std::span<const Label> result);
-  // Notes that a series has led to the group by this rule. Totals go on when their rule is edited.
-  // Returns false if other series lead there by a rule with other outputs or another type.
+  // Records that this rule maps a series to the group. Totals continue when their rule is edited.
+  // Returns false if other series map to it by a rule with other outputs or another type.
   bool match_rule(Group& group, const RulePointer& rule);
   // Like match_rule(), for the rule of another node's record, which this node needn't have.
   void offer_rule(Group& group, const Record& record);
   // Notes the type that a sender declares. It replaces another type only once no sender declares
   // that.
   void declare(Group& group, Kind told, int64_t now_ms);
-  // Like declare(), for the type in another node's sample.
+  // Works like declare(), for the metric type in a sample from another node.
   void offer_type(Group& group, const RecordHead& head, int64_t now_ms);
   bool may_get_type(const Group& group, int64_t now_ms) const {
     return group.is_guessed() &&
@@ -197,8 +198,8 @@ class Table {
   // Counts a sample. `histogram` is null for a float or a staleness marker.
   Counted count(InputNumber number, const Reading& sample, const Buckets* histogram,
                 Replica replica);
-  // Call it before counting a sample whose target may have been on another node. Nodes that share
-  // the component agree on the writer instead.
+  // Call this before counting a sample whose target may have moved here from another node. It does
+  // nothing if the nodes share the component, as they then agree on who sends the result.
   void restart_if_moved(InputNumber number, const Reading& sample) {
     if (placed_ms_ == 0) restart_if_silent(number, sample);
   }
@@ -235,8 +236,8 @@ class Table {
   void set_first_time(int64_t time_ms) { first_time_ms_ = time_ms; }
   bool is_singleton() const { return is_singleton_; }
   void set_singleton(bool is_singleton) { is_singleton_ = is_singleton; }
-  // A singleton's predecessor has ended all sums of gauges. The sums from the first round of
-  // scrapes all begin with the last of them, or a query would add up only some.
+  // Returns the time at which all new sums of gauges begin after a singleton's predecessor ended
+  // them: that of the first round's last scrape, or a query would add up only some of the sums.
   int64_t common_begin() const { return common_begin_ms_; }
   // The groups of a scrape are scattered in memory, so this prefetches what count() will need.
   void prefetch_group(InputNumber number) const {
@@ -246,7 +247,7 @@ class Table {
     const std::vector<Window>& windows = groups_[inputs_[number].group].progress.windows;
     prefetch(windows.data(), std::min(windows.size(), size_t{3}) * sizeof(Window));
   }
-  // The inputs of a group are scattered in memory too.
+  // Prefetches a group's inputs, which are scattered in memory.
   void prefetch_inputs(std::span<const InputNumber> numbers) const {
     for (const InputNumber number : numbers) prefetch(&inputs_[number], sizeof(Input));
   }
@@ -257,7 +258,7 @@ class Table {
   // Joins a record that has totals with what is here. Returns false if that would have added more
   // inputs than `room`.
   bool adopt(const Record& record, int64_t now_ms, size_t room);
-  // Applies LostMarkers to all records that have been adopted.
+  // Marks all adopted pushed gauges as possibly having missed a staleness marker; see LostMarkers.
   void doubt_pushed_gauges(int64_t now_ms);
   // Appends the state of the chosen groups as records.
   void write(const OwnerTest& is_chosen, int64_t now_ms, std::string& out);
@@ -277,7 +278,7 @@ class Table {
 
   // Visits all groups, with the parts of a classic histogram one after another.
   void for_each_group(const std::function<void(Group&, std::span<const InputNumber>)>& visit);
-  // Returns the outputs that have ended because their rule was edited, once.
+  // Returns and forgets the outputs that have ended because their rule was edited.
   std::vector<EndedOutput> take_ended() { return std::exchange(ended_, {}); }
   bool is_idle(const Input& input, uint32_t now_s) const {
     const Reading& reading = input.reading;
@@ -296,12 +297,12 @@ class Table {
   }
   bool may_lose_targets() const { return may_lose_targets_; }
   void set_raw_members(bool has_any) { has_raw_members_ = has_any; }
-  // Tells whether the gauges of a sum may go to a member that lacks the component.
+  // Tells whether a sum's input gauges may go unaggregated to a node without the component.
   bool may_go_raw(const Group& group) const {
     return has_raw_members_ && group.head.is_shared && group.form == Group::Form::number &&
            !group.is_total() && !group.is_own_input;
   }
-  // Tells whether a member with other rules may have had the scrape after the one at this time.
+  // Tells whether the scrape after `time_ms` may have been done by a node with other rules.
   bool may_have_moved(const Group& group, int64_t time_ms) const {
     const bool is_chained = group.is_chained_gauge();
     const int64_t until_ms = std::max(mixed_ms_, is_chained ? reloaded_ms_ : 0);
@@ -337,16 +338,16 @@ class Table {
 
  private:
   // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
-  // staleness marker. The targets then need a whole round before their silence means anything.
+  // staleness marker. Silence then only counts after every target has had a whole interval.
   struct NewRound {
     int64_t first_ms = 0;  // Series that were overdue before this time get no extra wait.
-    int64_t last_ms = 0;   // The last time that another event restarted the round.
-    int64_t step_ms = 0;   // This is the longest new scrape interval, or 0.
+    int64_t last_ms = 0;   // The last time that this wait was restarted.
+    int64_t step_ms = 0;   // The longest of the new scrape intervals, or 0.
   };
   int64_t expected_step(const Reading& reading, const Group& group) const {
     return group.step_of(reading) != 0 ? group.step_of(reading) : timing_.interval_ms;
   }
-  // Tells whether silence after this reading means that the series was routed elsewhere.
+  // Tells whether a lack of samples after this one means that the series was routed elsewhere.
   bool is_regular(const Reading& reading, const Group& group) const {
     return reading.is_scraped ||
            (group.is_chained_gauge() &&
@@ -358,7 +359,8 @@ class Table {
     const uint32_t since_s = is_unproven ? group.lost_markers.resumed_s : reading.arrived_s;
     // Another replica takes over up to one step after a sample was due.
     int64_t due_ms = int64_t{since_s} * 1000 + step_ms * (group.has_replicas ? 2 : 1);
-    // An upstream aggregation waits for an overdue sample itself, and then for its next closing.
+    // Input from another aggregation comes later: it waits for overdue samples and its interval's
+    // end.
     if (group.head.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
     if (is_regular(reading, group) && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
       due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
@@ -411,7 +413,7 @@ class Table {
   bool has_raw_members_ = false;
   bool is_singleton_ = false;
   bool expects_replicas_ = false;
-  int64_t mixed_ms_ = 0;  // When targets could last go to a node without the rule.
+  int64_t mixed_ms_ = 0;  // When a target could last move to a node that lacks the rule.
   std::string node_label_;
   std::set<uint64_t> misleading_names_;
 
@@ -420,7 +422,7 @@ class Table {
   std::vector<InputNumber> free_inputs_;
   IdTable input_ids_;
   std::vector<Forgotten> forgotten_;  // A lossy cache, indexed by a part of the id.
-  // The index is a part of the owner key. Keys that share an entry share the latest of their times.
+  // Indexed by a part of the owner key. Keys that collide share the latest of their times.
   std::vector<Forgotten> delivered_;
   std::unordered_map<InputNumber, Buckets> histograms_;
   size_t buckets_count_ = 0;            // The number of buckets in all `histograms_`.

@@ -101,7 +101,7 @@ void Admissions::release_idle(SteadyTime last_seen_before, int64_t series, Stead
                          (histogram.is_admitted && now - histogram.seen > keeping_time);
     each = is_idle ? forget(each) : std::next(each);
   }
-  // Each known histogram part once had a series, so far more parts than series means stale layouts.
+  // Each known histogram part once had a series, so far more parts than series means a stale cache.
   int64_t roles = 0;
   for (const auto& [metric, layout] : layouts_) roles += std::ssize(layout.roles);
   if (roles > 2 * series) layouts_.clear();

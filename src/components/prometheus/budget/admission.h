@@ -41,12 +41,12 @@ class Admissions {
  public:
   // Notes the sample of a histogram part that isn't admitted. Returns false if it is too early.
   bool apply(const Part& part, int64_t time_ms, Places places, SteadyTime now);
-  // Call it after apply() for all samples of a batch. If the part is admitted, it returns the time
-  // up to which the samples of its histogram are refused.
+  // Call it after apply() has seen all samples of a batch. If the histogram part is admitted, it
+  // returns the time up to which its histogram's samples are refused.
   std::optional<int64_t> decide(const Part& part, Places places, SteadyTime now);
   // Notes a sample of an admitted part. Returns false if further samples needn't be noted.
   bool follow(uint64_t histogram, int64_t time_ms, SteadyTime now);
-  // Learns how large the histograms of a metric are from each part that gets a place.
+  // Learns the size of a metric's histograms from each of their series that is admitted.
   void learn(const Part& part, SteadyTime now);
   void release_idle(SteadyTime last_seen_before, int64_t series, SteadyTime now);
 
@@ -61,13 +61,13 @@ class Admissions {
     void note_time(int64_t time_ms, SteadyTime now);
     bool is_known(SteadyTime now) const;
 
-    std::set<uint64_t> waiting = {};  // The parts that aren't admitted yet.
+    std::set<uint64_t> waiting = {};  // The histogram's series that aren't admitted yet.
     int64_t kept = 0;
     int64_t first_ms = 0;
     int64_t newest_ms = 0;
     int64_t refused_ms = never_refused;
-    SteadyTime changed;  // When a part was last new, or the second scrape began.
-    SteadyTime seen;     // When a waiting part last came.
+    SteadyTime changed;  // When the histogram last got a new series, or its second scrape began.
+    SteadyTime seen;     // When a waiting series of the histogram last came.
     bool is_admitted = false;
   };
   using Histograms = std::unordered_map<uint64_t, Histogram>;

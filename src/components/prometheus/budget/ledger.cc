@@ -251,7 +251,7 @@ std::string Ledger::places(SteadyTime now) const {
   };
   if (last_way_ == Way::passing || std::ranges::any_of(entries_, lacks_marker)) lists[&mark] = "";
   std::string text = join(lists);
-  // An empty list says that the value has had series over its budget.
+  // A label value stored with an empty list has had series over its budget.
   for (const auto& [value, account] : accounts_) {
     if (text.empty() || account.series_over == 0) continue;
     append_text(text, value);
@@ -300,8 +300,8 @@ bool Ledger::restore(std::span<const Stored> texts) {
         known->second.seen = std::max(known->second.seen, seen);
         if (is_new) ++account.series;
         if (is_new) known->second.shape = static_cast<Shape>(idle >> shape_shift);
-        // Other nodes repeat their over-budget loans with each copy, which must not extend the
-        // loans.
+        // Other nodes resend the series that they admitted over budget with each copy of their
+        // state, which must not extend the time for which those are tolerated.
         if ((idle & lent_bit) == 0 || std::exchange(known->second.is_lent, true)) continue;
         new_rules_seen_ = last_loan_ = std::max(last_loan_.value_or(written), written);
       }
@@ -328,8 +328,8 @@ void Ledger::for_each_place(std::string_view places,
   }
 }
 
-// Series from before a change of the label are still billed, but their values aren't known until
-// they come again. Meanwhile all budgets share them.
+// Series from before the budget's label changed are still billed, but their value of the new label
+// is unknown until they arrive again. Until then they are divided among all budgets.
 Places Ledger::places_in(const Account& account) const {
   const int64_t share = unassigned_.series / std::ssize(accounts_);
   return {.all = account.series_max, .unused = account.series_max - account.series - share};
@@ -396,7 +396,7 @@ void Ledger::enter(Entry& entry, const Series& series) {
 
 bool Ledger::claim_reserved(Entry& entry, const Series& series, SteadyTime now) {
   if (reserved_.empty() && shared_.empty()) return false;
-  // A replica was stored as a series of its own by earlier releases or another `replica_label`.
+  // An earlier release or another `replica_label` may have stored a replica as a separate series.
   store_.labels_of(series, labels_);
   auto found = reserved_.find(stable_hash(labels_));
   const bool is_replica = read_labels(series);

@@ -34,13 +34,13 @@ struct Account {
   std::string value;
   int64_t series_max = 0;
   int64_t series = 0;        // The series that are admitted.
-  int64_t series_over = 0;   // The series that have come and found no room.
-  bool has_refused = false;  // Some of its series may have gone to the overflow.
+  int64_t series_over = 0;   // The series that were refused as over budget.
+  bool has_refused = false;  // Some of its series may have been over budget.
   Offender offender = {};
   Admissions admissions = {};
 };
 
-// Not thread-safe.
+// The ledger of admitted series is not thread-safe.
 class Ledger {
  public:
   explicit Ledger(SeriesStore& store) : store_(store) {}
@@ -61,12 +61,12 @@ class Ledger {
     new_places_.clear();
   }
   void exempt(const Series& series, SteadyTime now);
-  // Both return false if the series isn't admitted yet. A marker only admits a new series if it
-  // ends a gauge that an aggregation replaces.
+  // These two return false if the series isn't admitted yet. A staleness marker only admits a new
+  // series if it ends a gauge that an aggregation replaces.
   bool note_sample(const Series& series, int64_t time_ms, SteadyTime now);
   bool note_marker(const Series& series, int64_t time_ms, SteadyTime now);
-  // Returns a marker for each admitted series that may have been refused before. It is dated just
-  // before the sample, so that the two never collide.
+  // Returns a staleness marker for each admitted series that may have been refused before. The
+  // marker is dated just before the sample, so that the two never collide.
   std::vector<Sample> admit_noted(SteadyTime now);
   // Tells whether a series is known to be refused at this time. All parts of a histogram are
   // admitted from the same timestamp on.
@@ -75,7 +75,7 @@ class Ledger {
   // a staleness marker for each series that took the other route until now.
   enum class Way : uint8_t { none, passing, diverted };
   // A series that is new here is assumed to have taken the route `presumed`. `has_moved`, if set,
-  // tells by its hash whether a series that another node has sent needs a marker.
+  // tells by hash whether a series that another node has sent needs a staleness marker.
   using MoveTest = std::function<bool(uint64_t hash)>;
   std::vector<Sample> note_way(const MetricBatch& batch, Way way, Way presumed,
                                const MoveTest& has_moved = {});
@@ -89,7 +89,7 @@ class Ledger {
   // Serializes the series that the current batch has added. The text is empty if there are none.
   std::string new_places() const;
   struct Stored {
-    std::string_view places;  // The caller owns the text.
+    std::string_view places;  // Serialized series; the caller owns the text.
     SteadyTime written;
   };
   // Adds serialized series to the admitted ones. Returns false if a text is malformed.
@@ -108,8 +108,8 @@ class Ledger {
   // A hash of the name and the label names of an aggregation's result, or 0 for another series.
   using Shape = uint16_t;
   struct Entry {
-    Account* account = nullptr;  // Null unless the series is admitted or over.
-    uint64_t hash = 0;           // The stable hash of its labels, without that of a replica.
+    Account* account = nullptr;  // Null unless the series is admitted or over the limit.
+    uint64_t hash = 0;           // The stable hash of the labels, except the replica label.
     // The hash of the series' classic histogram, as long as that matters, or else 0.
     uint64_t histogram = 0;
     int64_t refused_ms = never_refused;
@@ -118,22 +118,22 @@ class Ledger {
     // An admitted series is kept alive, so that it keeps its slot between requests and reloads.
     SeriesNumber series = no_series;
     Standing standing : 3 = Standing::unknown;
-    bool has_ended : 1 = false;  // Its last sample was a staleness marker.
+    bool has_ended : 1 = false;  // The series' last sample was a staleness marker.
     bool is_replica : 1 = false;
     bool is_candidate = false;
     Way way = Way::none;
     bool is_lent = false;  // Admitted beyond the budget; see count_replaced().
-    uint16_t gap_s = 0;    // The usual time between its arrivals, or 0 after the first.
+    uint16_t gap_s = 0;    // The usual time between samples, or 0 after the first.
     Shape shape = 0;
 
-    // A series that is rerouted to a new component gets no marker, and just stops coming.
+    // A series rerouted to another component gets no staleness marker, so a timeout detects it.
     bool is_gone(SteadyTime now) const {
       return has_ended || now - seen > (gap_s > 0 ? gap_s : 60) * 1500ms;
     }
   };
   // The reserved entry of a restored series that hasn't had a sample yet.
   struct Reserved {
-    Account* account = nullptr;  // It is `unassigned_` if the label has changed.
+    Account* account = nullptr;  // `unassigned_` if the budget's label has changed.
     SteadyTime seen;
     bool is_lent = false;
     Shape shape = 0;
@@ -141,7 +141,7 @@ class Ledger {
   // All replicas of a series count as one series in the budget.
   struct Shared {
     int64_t replicas = 0;
-    int64_t refused_ms = never_refused;  // The refusal time of the first replica.
+    int64_t refused_ms = never_refused;  // When the first replica was refused.
     bool is_lent = false;
   };
   struct Candidate {
@@ -154,7 +154,7 @@ class Ledger {
   struct Replaced {
     Counts counts = {};
     Counts results = {};  // The aggregation results among `counts`.
-    std::set<std::pair<const Account*, Shape>> shapes = {};  // The shapes of these results.
+    std::set<std::pair<const Account*, Shape>> shapes = {};  // The Shape of each such result.
     SteadyTime valid_until = SteadyTime::min();
   };
   using PlaceLists = std::unordered_map<const Account*, std::string>;
@@ -201,9 +201,9 @@ class Ledger {
   // An aggregation result may come late, or from another node. It may still replace a series that
   // has been gone since this time.
   std::optional<SteadyTime> new_rules_seen_;
-  std::optional<SteadyTime> last_loan_;  // Empty if no series is admitted on loan.
-  std::vector<Candidate> candidates_;    // The series belong to the current batch.
-  std::array<Replaced, 2> replaced_;     // The second one is for the results of new rules.
+  std::optional<SteadyTime> last_loan_;  // The last provisional admission; unset if none is left.
+  std::vector<Candidate> candidates_;    // Their series belong to the current batch.
+  std::array<Replaced, 2> replaced_;     // Index 1 is for the results of new aggregation rules.
   PlaceLists new_places_;
   std::vector<Label> labels_;
 };

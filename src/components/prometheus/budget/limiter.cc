@@ -149,18 +149,20 @@ Result<> Limiter::take(const MetricBatch& batch) {
                                           : (facts.has_new_rules ? markers_of_replaced : usual));
   const bool all_fit = note_all(batch);
   headroom_.set(ledger_.working_bytes());
-  // A newly admitted series gets a staleness marker in the overflow, or it would count twice.
+  // A newly admitted series gets a staleness marker in the overflow output, or it would count
+  // twice.
   std::vector<Sample> markers = ledger_.admit_noted(clock_.steady());
   store_new_places();
   using enum Ledger::Way;
-  // A marker for a series that the backend lacks is billed, so later series get none.
+  // A staleness marker is billed if the backend lacks the series, so series that come later get
+  // none.
   const bool follows_restart =
       facts.previous_scrape_ms == 0 && taken_ < created_ + 2 * facts.scrape_interval;
   const std::vector<Sample> switched =
       all_fit ? std::vector<Sample>()
               : ledger_.note_way(batch, is_enforced_ ? diverted : passing,
                                  follows_restart ? ledger_.stored_way() : none, move_test());
-  // After a crash, a start that enforces the budget has to know that these series need markers.
+  // Save the series, so that an enforcing start after a crash sends staleness markers for them.
   if (!all_fit && !is_enforced_ && !std::exchange(has_passed_excess_, true))
     append_note(note_of_all());
   if (all_fit || !is_enforced_) {
@@ -174,7 +176,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   BatchSide over;
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
   if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
-  // An overflow total must not fill the gap in which another node has passed the series on.
+  // An overflow total must not cover the time in which another node forwarded the series.
   std::vector<Sample> returned;
   if (shares_targets_ && has_arrived(facts)) {
     std::ranges::copy_if(switched, std::back_inserter(returned), [&](const Sample& marker) {
@@ -198,7 +200,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
 
 // Returns the number of samples that were taken.
 size_t Limiter::pass_overflow(MetricBatch excess, std::span<const Sample> markers) {
-  // An aggregation would pass on what it can't add up, and so undo the budget.
+  // Series that can't be summed are left out, since passing them on would defeat the budget.
   std::vector<Label> labels;
   const auto can_be_added = [&](const Series& series, int64_t) {
     store_.labels_of(series, labels);
@@ -217,8 +219,8 @@ size_t Limiter::pass_overflow(MetricBatch excess, std::span<const Sample> marker
 bool Limiter::note_all(const MetricBatch& batch) {
   const SteadyTime now = clock_.steady();
   exempt_reports(batch, now);
-  // Histograms begin after the newest refused sample, so one from the far future would lock them
-  // out.
+  // Histograms are admitted only after the newest refused sample, so a timestamp far in the future
+  // would lock them out.
   const int64_t latest_ms = to_unix_milliseconds(clock_.wall() + clock_lead_max);
   bool all_fit = true;
   const auto note = [&](const Series& series, int64_t time_ms, double value) REQUIRES(mutex_) {
@@ -314,7 +316,7 @@ void Limiter::copy_all(const std::string& note) {
   if (told_bytes_ <= told_bytes_max) peers_->replace(passed_id_, note, MovedSeries::age_max);
 }
 
-// Returns false if there is no copy to append to.
+// Appends to the copy of the state on other nodes. Returns false if there is no such copy.
 bool Limiter::copy_further(const std::string& note) {
   if (copies_ != nullptr) return copies_->append(id_, note);
   if (!shares_targets_) return true;

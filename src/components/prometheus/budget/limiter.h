@@ -79,7 +79,7 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   void release_idle();
   void clear();
 
-  // Admits stored series, which count as idle from the time of their note until `until_ms`.
+  // Admits series from the saved file, which count as idle from their saved time until `until_ms`.
   bool restore(std::span<const Note> notes, int64_t until_ms);
   // Tells whether the idle times in the file are out of date, or its last change has failed.
   bool needs_saving();
@@ -111,7 +111,7 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   int64_t now_ms() const { return to_unix_milliseconds(clock_.wall()); }
 
   const std::string id_;
-  // State copies under this id admit no series, and only say which series were passed on.
+  // Backups under this id only say which series were passed on; restoring them admits none.
   const std::string passed_id_ = id_ + " passed";
   StateCopies* const peers_;  // Null without clustering.
   const PlaceFile file_;
@@ -137,8 +137,8 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   SteadyTime saved_ GUARDED_BY(mutex_) = SteadyTime::min();
   // Over-budget series passed since the last update.
   bool has_passed_excess_ GUARDED_BY(mutex_) = false;
-  bool is_stored_ GUARDED_BY(mutex_) = false;  // The file has all admitted series.
-  // During save(), this has the notes that the new file lacks.
+  bool is_stored_ GUARDED_BY(mutex_) = false;  // The state file contains all admitted series.
+  // Collects the records that are added during save(), which the new file lacks.
   std::optional<std::string> later_notes_ GUARDED_BY(mutex_);
 };
 

@@ -18,8 +18,7 @@ Ledger::Replaced Ledger::count_replaced(SteadyTime now, SteadyTime seen_before) 
     ++replaced.results[place.account];
     replaced.shapes.emplace(place.account, place.shape);
   };
-  // Without new rules, a series that hasn't come since a restart may just not have been scraped
-  // yet.
+  // Unless the rules are new, a series missing since a restart may just not have been scraped yet.
   const bool has_new_rules = seen_before == SteadyTime::max();
   for (const auto& [hash, reserved] : reserved_)
     if (has_new_rules || Entry{.seen = reserved.seen}.is_gone(now)) count(reserved);
@@ -40,8 +39,8 @@ Ledger::Shape Ledger::shape_of(const Series& series) {
   return static_cast<Shape>(1 + stable_hash(labels_) % UINT16_MAX);
 }
 
-// A result that succeeds others with the same name and label names is churn, which the budget must
-// limit. So it can't borrow the room of results that are gone.
+// An aggregate that replaces others with the same name and label names is churn, which the budget
+// must limit. So it can't borrow the quota of aggregates that are gone.
 int64_t Ledger::lendable(const Account& account, const Series& result, SteadyTime now) {
   if (!lends()) return 0;
   const bool has_new_rules = samples_ == Samples::results_of_new_rules;
@@ -57,8 +56,8 @@ int64_t Ledger::lendable(const Account& account, const Series& result, SteadyTim
                   account.series_max);
 }
 
-// The replaced series have left the budget by now. For each that only seemed gone and is back, one
-// result that was admitted on loan is removed.
+// The replaced series no longer count against the budget. For each that has come back after all,
+// one aggregated series that was admitted in its place is removed.
 void Ledger::settle_loans(SteadyTime now) {
   Counts replaced = count_replaced(now).counts;
   std::set<uint64_t> ended_histograms;

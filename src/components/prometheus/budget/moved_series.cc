@@ -43,7 +43,7 @@ bool MovedSeries::end(uint64_t hash, Target target, int64_t now_ms) {
   const int64_t passed_ms = index_.since_ms + static_cast<int64_t>(next[-1] & seconds_mask) * 1000;
   if (passed_ms < forgotten_ms_) return false;
   int64_t& ended_ms = ended_ms_[hash];
-  // The node that a target comes from may not have told of its last scrapes.
+  // The target's previous node may not have reported its last scrapes.
   if (target == Target::known && passed_ms <= ended_ms) return false;
   ended_ms = now_ms;
   return true;

@@ -15,12 +15,14 @@ namespace alloy::prometheus::budget {
 // Not thread-safe.
 class MovedSeries {
  public:
-  // Queries look back for five minutes, and a series may have had samples for one after its note.
+  // Queries look back 5 minutes, and a series may have had samples for 1 more after it was
+  // recorded.
   static constexpr Duration age_max = 6min;
 
   struct Index {
     int64_t since_ms = 0;
-    // Sorted series hashes. The low bits are the seconds from `since_ms` to when it was passed on.
+    // Sorted series hashes. Their low bits say when a series was forwarded, in seconds after
+    // `since_ms`.
     std::vector<uint64_t> places = {};
   };
   // Builds the index from sequences of encoded notes, which can take long.
@@ -28,7 +30,8 @@ class MovedSeries {
 
   void set_index(Index index) { index_ = std::move(index); }
   void forget_before(int64_t time_ms);
-  // Returns true if the series may have passed since its last marker. It then has to get one.
+  // end() returns true if the series may have been sent since its last staleness marker, and so
+  // needs one.
   enum class Target : uint8_t { known, arrived };
   bool end(uint64_t hash, Target target, int64_t now_ms);
 

@@ -24,7 +24,7 @@ class Offender {
   struct Metric {
     std::string name;
     int64_t series = 0;
-    std::bitset<labels_max> labels = {};  // Indexed like `labels_`.
+    std::bitset<labels_max> labels = {};  // Which of `labels_` the metric has.
   };
   // All metrics share a label's statistics, since too many pods show in each metric alike.
   struct LabelValues {

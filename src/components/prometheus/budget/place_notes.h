@@ -13,7 +13,7 @@ namespace alloy::prometheus::budget {
 
 struct Note {
   int64_t time_ms = 0;
-  std::string places;  // See Ledger::places().
+  std::string places;  // The admitted series, encoded by Ledger::places().
 
   std::string encode() const;
 };
@@ -26,11 +26,11 @@ class PlaceFile {
  public:
   explicit PlaceFile(const std::string& folder) : path_(folder + "/places") {}
 
-  // After an error, `out` has the notes before the damage.
-  // It fails if restoring them would take more than `room_bytes` of memory.
+  // Reads the saved records; after an error, `out` has those before the damage. It fails if
+  // restoring them would take more than `room_bytes` of memory.
   Result<> read(int64_t now_ms, std::vector<Note>& out, uint64_t room_bytes = UINT64_MAX) const;
   Result<> append(std::string_view notes) const;
-  // The file is unchanged until finish_rewrite(), which adds the notes that have come meanwhile.
+  // Starts rewriting the file. It only changes at finish_rewrite(), which adds the newer entries.
   Result<> begin_rewrite(std::string_view notes) const;
   Result<> finish_rewrite(std::string_view later_notes) const;
 

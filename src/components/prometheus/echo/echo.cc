@@ -41,7 +41,8 @@ class Receiver final : public MetricsReceiver, public CountTolerance {
  private:
   const SeriesStore& store_;
   const Logger logger_;
-  Counter samples_;  // Not in the registry, since a sender may keep the receiver for longer.
+  // Unregistered, since a sender may keep this receiver longer than the registry.
+  Counter samples_;
   Mutex mutex_;
   std::string format_ GUARDED_BY(mutex_);
 };

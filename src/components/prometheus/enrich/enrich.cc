@@ -113,7 +113,7 @@ class Receiver final : public outgoing::SamplesRelay {
   Gauge& cache_size_;
   Mutex mutex_;
   RelabelCache cache_ GUARDED_BY(mutex_);    // The result for each series.
-  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches whose series must stay valid.
+  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches in progress, which use cached series.
 };
 
 class Enrich final : public ComponentWith<Arguments, Exports> {

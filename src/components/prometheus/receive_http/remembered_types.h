@@ -1,4 +1,4 @@
-// Keeps the types of remote write 1.0, which Prometheus sends in requests of their own.
+// Remembers metric types, which remote write 1.0 sends in separate requests.
 #pragma once
 
 #include <map>

@@ -22,7 +22,8 @@ namespace {
 using wire::RemoteWriteProtocol;
 using Request = wire::WriteRequest;
 
-constexpr size_t body_bytes_max = size_t{32} << 20;  // Compressed or not, as in Prometheus.
+// Before and after decompression, as in Prometheus.
+constexpr size_t body_bytes_max = size_t{32} << 20;
 // Samples further ahead of the clock than this are refused.
 constexpr Duration ahead_max = 10min;
 // The maximum number of problems in a response and in the log messages of a request.
@@ -84,7 +85,7 @@ DeliveryPointer delivery_for(std::shared_ptr<Durability> durable) {
     durable->is_reached = outcome == Delivery::Outcome::delivered;
     durable->settled.notify();
   });
-  // The client keeps what is refused, so no queue has to delete anything for it.
+  // The client keeps refused samples, so a full queue needn't delete data to take them.
   delivery->mark_stored();
   return delivery;
 }
@@ -110,7 +111,7 @@ struct WriteHandler::Building {
   size_t logged = 0;
   std::string problems;
   bool is_out_of_bounds = false;
-  std::string first_problem;  // The problem of a single item.
+  std::string first_problem;  // The first error about a single item.
   bool needs_items = false;   // Series without samples or histograms are refused.
 
   MetricBatch batch() const {

@@ -20,11 +20,11 @@ class WriteHandler {
  public:
   WriteHandler(SeriesStore& store, MetricRegistry& metrics, Clock& clock, Logger logger);
 
-  // Takes effect with the next request.
+  // The new arguments take effect with the next request.
   void configure(const Arguments& arguments);
   // Refuses all further requests.
   void close();
-  // Lets go of series that have not come for long.
+  // Forgets series that haven't been received for a long time.
   void sweep() { keeper_.sweep(); }
 
   static Task<net::ServerResponse> answer(std::shared_ptr<WriteHandler> self,

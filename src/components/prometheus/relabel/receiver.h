@@ -45,7 +45,7 @@ class Receiver final : public outgoing::SamplesRelay {
   Mutex mutex_;
   RelabelCache cache_ GUARDED_BY(mutex_);
   RelabelRulesPointer rules_ GUARDED_BY(mutex_);
-  size_t in_flight_ GUARDED_BY(mutex_) = 0;          // Batches whose series must stay valid.
+  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches in progress, which pin cached series.
   RelabelCache::Counts counted_ GUARDED_BY(mutex_);  // The counts already added to the metrics.
   // Reusable buffers. Each thread that is in receive() takes one.
   std::vector<std::unique_ptr<MappedBatch>> free_ GUARDED_BY(mutex_);

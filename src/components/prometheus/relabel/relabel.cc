@@ -141,7 +141,7 @@ std::optional<Described> Relabel::debug_info() const {
 
 Task<> Relabel::run(StopToken stop) {
   const auto sweeps = sweep_when_tight(options(), [this] { receiver_->forget_unused(); });
-  // An entry goes at the second sweep that finds it unused.
+  // A cache entry is removed at the second sweep that finds it unused.
   while (co_await clock().sleep(std::max<Duration>(unused_max_ / 2, 1s), stop) == Wake::elapsed) {
     receiver_->forget_unused();
   }

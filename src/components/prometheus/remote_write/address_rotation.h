@@ -15,7 +15,7 @@ class AddressRotation {
   AddressRotation(AnyExecutor blocking, Clock& clock)
       : blocking_(std::move(blocking)), clock_(clock) {}
 
-  // A host that can't be looked up is left to the client, which says why.
+  // If the host can't be resolved, the request stays as it is, and the HTTP client reports why.
   Task<Result<>> prepare(net::Request* request, StopToken stop);
 
  private:

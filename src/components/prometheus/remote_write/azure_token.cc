@@ -48,7 +48,7 @@ Result<std::shared_ptr<cloud_tokens::TokenSource>> make_azure_tokens(
   if (cloud == std::end(clouds)) {
     return fail("cloud is not set, or is not one of AzurePublic, AzureChina, AzureGovernment");
   }
-  // With a cloud other than the default one, the authority is determined as well.
+  // A cloud other than AzurePublic also fixes the authority (the login server).
   const bool is_usual = cloud == std::begin(clouds);
   cloud_tokens::AzurePlace place{
       .authority =

@@ -19,7 +19,7 @@ struct EndpointPlan {
   outgoing::EndpointIdentity identity;
   std::string remote_name;  // The endpoint's name in metrics and logs.
   EncodingSettings settings;
-  std::shared_ptr<outgoing::Destination> destination;  // The destination has no observer yet.
+  std::shared_ptr<outgoing::Destination> destination;  // Its observer isn't set yet.
   QueueArguments queue;
   std::string tenant_header = std::string(tenant_header_default);
 };

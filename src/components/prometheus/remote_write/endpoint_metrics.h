@@ -34,7 +34,7 @@ class EndpointView {
   mutable Mutex mutex_;
   std::shared_ptr<Outbox> outbox_ GUARDED_BY(mutex_);
   Outbox::Dropped before_ GUARDED_BY(mutex_);  // The drops of earlier outboxes.
-  // The count of the current outbox when the endpoint joined it.
+  // The current outbox's drop count when the endpoint began to use it.
   Outbox::Dropped at_joining_ GUARDED_BY(mutex_);
   QueueArguments queue_ GUARDED_BY(mutex_);
   std::shared_ptr<outgoing::QueueStore> store_ GUARDED_BY(mutex_);

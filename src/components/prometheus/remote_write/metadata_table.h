@@ -31,7 +31,7 @@ class MetadataTable {
   struct Content {
     std::string help;
     std::string unit;
-    FamilyMetadata metadata;  // Points to the texts above.
+    FamilyMetadata metadata;  // Points into `help` and `unit`.
   };
   struct Entry {
     uint32_t generation = 0;  // The generation of the slot's series; 0 if there is none.

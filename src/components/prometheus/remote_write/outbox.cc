@@ -10,8 +10,8 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// A run fills at most 1/run_share of a request, so a request may stay smaller than its limit by
-// that much. Longer runs compress better on their own, and need less from the request.
+// A pre-encoded sequence of series fills at most 1/run_share of a request, which may thus stay that
+// far below its limit. Longer ones compress better on their own, and need less from the request.
 constexpr size_t run_share = 4;
 // Shorter runs of series aren't worth encoding in advance.
 constexpr size_t run_size_min = 16;
@@ -47,9 +47,9 @@ uint64_t sender_of(const Series& series, const SeriesStore& store) {
   return stable_hash(labels);
 }
 
-// Backends judge a request as a whole. Mimir and Cortex take its first series for the replica that
-// all are from, and Prometheus refuses all for one sample that is out of order. So only batches
-// with the same origin share a request, and totals don't depend on the series of other senders.
+// Backends accept or refuse a request as a whole. Mimir and Cortex assume that all its series are
+// from the first one's replica, and Prometheus refuses it for one out-of-order sample. So only
+// batches with the same origin share a request, and totals don't depend on other senders.
 uint64_t origin_of(const MetricBatch& batch, const SeriesStore& store,
                    const ReplicaLabels& replicas) {
   constexpr uint64_t no_replica = 0;
@@ -183,7 +183,7 @@ const Series* Outbox::transform(const Series& series, size_t kind,
   return found->series;
 }
 
-// One lane is enough, because the sender finds out which requests have a common series.
+// One open request per tenant is enough, because the sender detects requests with a common series.
 Outbox::Lane& Outbox::lane_of(const outgoing::TenantPointer& tenant) {
   auto& lane = static_cast<Lane&>(find(tenant, 0));
   if (std::exchange(lane.origin, origin_) != origin_ && lane.items() > 0) seal(lane);
@@ -224,11 +224,11 @@ void Outbox::count(Lane& lane, const queue::Counts& written, int64_t timestamp_m
   if (lane.items() >= settings_.samples_max) seal(lane);
 }
 
-// The runs of a source's samples, and the encoded form of the known ones.
+// The groups of consecutive series in a source's samples, and the cached encoding of known ones.
 struct Outbox::Encoded {
   SourceRuns& source;
   scrape::BufferPool<EncodedRuns>::Lease runs;
-  std::vector<Sample> sent = {};  // The relabelled samples of a run.
+  std::vector<Sample> sent = {};  // Relabelled samples of one group of series.
 };
 
 // Tells whether the source probably sends the same series again, and nothing else with them.
@@ -279,7 +279,7 @@ void Outbox::receive(const MetricBatch& batch) {
   write_batch(batch, &encoded);
 }
 
-// `encoded` is null if the batch has no runs.
+// `encoded` holds the batch's pre-encoded sequences of series, or is null if there are none.
 void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
   take(batch.delivery, [&] {
     mutex_.assume_held();
@@ -362,7 +362,7 @@ void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const En
   for (const Sample& sample : samples) {
     if (!is_stale_marker(sample.value)) continue;
     cache_.forget(*sample.series);
-    // The run won't come again, and its packed form names labels that may end now.
+    // This run of series won't recur, and its packed form refers to labels that may now be freed.
     run.sent = {};
     run.unpack();
   }

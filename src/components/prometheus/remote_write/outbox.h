@@ -31,14 +31,14 @@ class Outbox final : public outgoing::Outbox {
   // Counts data that never became part of a request.
   struct Dropped {
     queue::Counts by_relabelling = {};
-    uint64_t custom_bucket_histograms = 0;  // Protocol 1.0 can't carry such histograms.
+    uint64_t custom_bucket_histograms = 0;  // Remote write 1.0 can't carry custom buckets.
     queue::Counts by_tenant = {};           // Series without a valid tenant.
   };
 
   Outbox(Options options, EncodingSettings settings);
   ~Outbox() override;
 
-  // It is thread-safe. Once it has returned, the batch survives a crash of the process.
+  // Stores the batch so that it survives a crash of the process. It is thread-safe.
   void receive(const MetricBatch& batch);
 
   Dropped dropped() const;

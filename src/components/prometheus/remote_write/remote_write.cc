@@ -217,7 +217,8 @@ void RemoteWrite::fill_in(Arguments& arguments) const {
   const auto* identity = options().services.find<Identity>();
   if (identity == nullptr || identity->uid.empty()) return;
   for (EndpointArguments& endpoint : arguments.endpoints) {
-    if (endpoint.headers.empty()) continue;  // Grafana Alloy sends the id, but doesn't show it.
+    // Grafana Alloy sends the id header, but doesn't show it.
+    if (endpoint.headers.empty()) continue;
     endpoint.headers.emplace("X-Agent-Id", identity->uid);
     endpoint.headers.emplace("X-Alloy-Id", identity->uid);
   }

@@ -10,7 +10,7 @@
 namespace alloy::prometheus::remote_write {
 
 struct ReplicaLabels {
-  std::string replica;  // Only the user knows whether the backend deduplicates.
+  std::string replica;  // No default: only the user knows if the backend deduplicates.
   std::string cluster = "cluster";
 
   bool is_replica(std::span<const Label> labels) const {

@@ -57,8 +57,8 @@ void EndpointObserver::itemize(const queue::Record& record, cost::Tally& tally) 
   std::vector<std::string_view> symbols;
   for (ProtobufReader in(*request); is_v2 && in.next();)
     if (in.field() == symbols_field) symbols.push_back(in.bytes());
-  // Equal bytes only mean equal labels in 1.0 without `replica_label`: the references of 2.0 differ
-  // from request to request.
+  // Equal bytes only imply equal labels in remote write 1.0 without `replica_label`. In 2.0, symbol
+  // numbers differ between requests.
   const bool repeats_labels = !is_v2 && replicas_ == ReplicaLabels();
   std::vector<Label> read;
   cost::Part{*request}.divide(series_field, [&](const cost::Part& series) {

@@ -1,5 +1,5 @@
-// Finds out which series a finished request has, so that requests without a common one can be under
-// way together. The labels are the only source, so this works for the queue of any release.
+// Finds the series in an encoded request, so that requests with no series in common can be sent in
+// parallel. It only reads labels, so it works for queues written by any release.
 #pragma once
 
 #include <cstdint>

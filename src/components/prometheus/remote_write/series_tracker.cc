@@ -7,7 +7,7 @@
 namespace alloy::prometheus::remote_write {
 namespace {
 
-// Ticks repeat after two years, so times up to a year apart can be compared.
+// The compact timestamps wrap after two years, so times up to a year apart can be compared.
 constexpr int tick_shift = 12;
 constexpr uint32_t ticks_mask = (1 << 24) - 1;
 

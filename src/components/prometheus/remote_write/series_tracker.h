@@ -37,11 +37,11 @@ class SeriesTracker {
   bool is_active(const Series& series) const;
 
  private:
-  // There is an entry for each of millions of series, so it has only the lowest bits of both
-  // numbers. An error would only show in the counts, or cause a needless staleness marker.
+  // With millions of series, an entry keeps only the low bits of the generation and the time. A
+  // collision would only skew the counts, or cause a needless staleness marker.
   struct Entry {
     uint32_t mark : 8 = 0;        // Derived from the series' generation; 0 marks an empty entry.
-    uint32_t last_tick : 24 = 0;  // The time of its last sample.
+    uint32_t last_tick : 24 = 0;  // The time of the series' last sample.
   };
   void see(const Series& series, int64_t time_ms, bool ended) REQUIRES(mutex_);
   void replace(Entry& entry, Entry next, bool ended) REQUIRES(mutex_);

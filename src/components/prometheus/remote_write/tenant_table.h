@@ -29,7 +29,8 @@ class TenantTable {
 
   struct Found {
     const outgoing::TenantPointer* tenant = nullptr;
-    const Series* series = nullptr;  // The series to send; it only has the label with `keep_label`.
+    // The series to send. It keeps the tenant label only with `keep_label`.
+    const Series* series = nullptr;
   };
   // Returns nothing if the series has no valid tenant. The result is valid until the next call.
   std::optional<Found> find(const Series& series);

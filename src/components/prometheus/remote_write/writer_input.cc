@@ -32,7 +32,7 @@ void WriterInput::Counters::add(const MetricBatch& batch) {
   for (const Sample& sample : batch.samples) newest_ms = std::max(newest_ms, sample.timestamp_ms);
   for (const auto& sample : batch.histograms) newest_ms = std::max(newest_ms, sample.timestamp_ms);
   const double newest = static_cast<double>(newest_ms) / 1000;
-  // Two threads may race here; the next batch sets it right.
+  // Two threads may race to set the gauge; the next batch corrects it.
   if (newest > newest_timestamp.value()) newest_timestamp.set(newest);
   if (samples_in == nullptr) return;
   samples_in->add(size(batch.samples));

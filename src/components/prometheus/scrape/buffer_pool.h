@@ -97,7 +97,7 @@ class BufferPool {
   }
 
   void shrink() REQUIRES(mutex_) {
-    // A buffer that has grown holds up to twice what is in it.
+    // A buffer that has grown may have up to twice the capacity that it needs.
     const size_t most = std::max(always_kept_bytes, 2 * std::max(largest_, largest_before_));
     while (sum() > most) {
       free_.erase(std::ranges::max_element(
@@ -110,7 +110,7 @@ class BufferPool {
   Mutex mutex_;
   std::vector<Free> free_ GUARDED_BY(mutex_);
   SteadyTime period_begin_ GUARDED_BY(mutex_){};
-  size_t largest_ GUARDED_BY(mutex_) = 0;  // The largest use in this period.
+  size_t largest_ GUARDED_BY(mutex_) = 0;  // The peak buffer use in this period.
   size_t largest_before_ GUARDED_BY(mutex_) = 0;
 };
 

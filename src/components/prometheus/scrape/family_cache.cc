@@ -1,4 +1,4 @@
-// Metadata of families.
+// Caches the metadata of metric families.
 #include "components/prometheus/scrape/family_cache.h"
 
 #include <algorithm>

@@ -26,7 +26,7 @@ class FamilyCache {
   FamilyMetadata metadata(size_t place) const;
   // Tells whether a series with this name belongs to the family.
   bool has_series(size_t place, std::string_view name) const;
-  // Returns the place of the family that has such a series, among all that have been seen.
+  // Returns the index of the known family that a series with this name belongs to.
   std::optional<size_t> find_of_series(std::string_view name);
 
   bool is_told(size_t place) const { return families_[place].told == families_[place].version; }
@@ -47,8 +47,8 @@ class FamilyCache {
     FamilyType type = FamilyType::unknown;
     std::string help;
     std::string unit;
-    uint32_t version = 1;  // Counts changes.
-    uint32_t telling = 0;  // This and `told` hold a `version`, or 0 for none.
+    uint32_t version = 1;  // Rises with each change of the metadata.
+    uint32_t telling = 0;  // `telling` and `told` each hold a `version`, or 0.
     uint32_t told = 0;
   };
   // Returns the index of the family with this name, or size() if there is none.
@@ -56,7 +56,7 @@ class FamilyCache {
   Family& find_or_add(std::string_view name);
 
   std::vector<Family> families_;  // The families in the order of their first appearance.
-  std::map<std::string, size_t, std::less<>> places_;  // Indexes all families but the first ones.
+  std::map<std::string, size_t, std::less<>> places_;  // Indexes all but the first few families.
   size_t position_ = 0;  // The position of the current family. The next one usually follows it.
   bool has_new_type_ = false;
   // Series of one name follow each other, so find_of_series() remembers its last answer.

@@ -12,7 +12,7 @@ namespace alloy::prometheus::scrape {
 namespace {
 
 constexpr size_t fetched_bytes_max = 16 << 20;
-// Nobody reads more than this, so the rest is only counted.
+// Only this much of the body is shown; the rest is just counted.
 constexpr size_t shown_body_bytes_max = 256 << 10;
 constexpr size_t shown_series_max = 2000;
 // Each series repeats the labels of its target.

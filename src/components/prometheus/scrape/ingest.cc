@@ -93,7 +93,7 @@ Result<> Ingest::read(std::string_view body, wire::TextFormat format, int64_t ti
   add_zeros(scratch);
   cache_.commit(scratch.ended);
   mark_ended(time_ms, scratch);
-  // Growing step by step would take twice the memory. The scrape's own reports are added later.
+  // Reserving avoids doubling the memory. It includes report metrics such as `up`, added later.
   scratch.metadata.reserve(scratch.described.size() + std::size(report_metrics));
   for (const auto& [series, place] : scratch.described) {
     scratch.metadata.push_back({series, families_.metadata(place)});
@@ -399,7 +399,7 @@ std::optional<int64_t> Ingest::admit(SeriesCache::Entry& entry, std::optional<in
 void Ingest::note_age(int64_t own_time_ms, int64_t time_ms, IngestScratch& scratch) const {
   if (own_time_ms >= settings_.oldest_sample_ms) [[likely]]
     return;
-  // If the scrape itself is before that limit, the clock has been set back since the start.
+  // If the scrape itself is older than `oldest_sample_ms`, the clock was set back since the start.
   const int64_t begin = time_ms < settings_.oldest_sample_ms ? time_ms - sample_late_max_ms
                                                              : settings_.oldest_sample_ms;
   if (own_time_ms < begin) scratch.news_begin_ms = begin;

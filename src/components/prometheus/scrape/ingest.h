@@ -40,7 +40,7 @@ struct IngestSettings {
   bool convert_classic_histograms = false;
   bool keep_classic_histograms = false;  // Whether classic histograms stay after conversion.
   bool zero_samples = false;             // Whether start times become samples of zero.
-  int64_t oldest_start_ms = 0;           // Earlier start times don't count as new.
+  int64_t oldest_start_ms = 0;           // Earlier start times get no zero sample.
   int64_t oldest_sample_ms = INT64_MIN;  // Older samples aren't passed on.
   LabelNameRules names = LabelNameRules::legacy;
   // In the following limits, zero means unlimited.
@@ -96,7 +96,7 @@ struct IngestScratch {
   std::vector<wire::NativeLine> natives;  // The native histograms in the body, in order.
   size_t natives_taken = 0;
   std::optional<Error> body_error;    // An error in the body that its text form doesn't show.
-  int64_t news_begin_ms = INT64_MIN;  // See MetricBatch. It is only set if a sample is older.
+  int64_t news_begin_ms = INT64_MIN;  // Only set if a sample is older; see MetricBatch.
 
   void clear();
   MetricBatch batch() const {

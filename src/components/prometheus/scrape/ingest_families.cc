@@ -125,7 +125,7 @@ bool Ingest::take_classic(const wire::ExpositionParser& parser, std::string_view
   return true;
 }
 
-// Passes on the histogram that is complete.
+// Passes on the classic histogram whose series have all been read.
 Result<> Ingest::end_classic(int64_t time_ms, IngestScratch& scratch, IngestCounts& counts) {
   ClassicHistogram classic = *std::exchange(finished_classic_, std::nullopt);
   auto histogram = classic.convert();

@@ -101,7 +101,7 @@ Result<> Ingest::check_labels(std::span<const Label> labels, IngestCounts& count
 
 bool Ingest::lacks_memory(const IngestScratch& scratch) {
   if (memory_ == nullptr || ++unchecked_ % checked_every != 0) return false;
-  // Metadata only takes its memory once the page is read, here and in the receivers.
+  // Metadata is only allocated after the whole response is read, here and in the receivers.
   const size_t told = std::max(scratch.described.size(), scratch.metadata.capacity());
   const size_t bytes_to_come =
       (told - scratch.metadata.capacity()) * sizeof(SeriesMetadata) +

@@ -39,13 +39,13 @@ class LineHash {
     std::memcpy(words, bytes, sizeof words);
     return multiply(words[0] ^ keys[0], words[1] ^ keys[1]);
   }
-  // The text has at least one step and at most one block. Its last step may overlap the one before.
+  // The text's size is from `step_bytes` to one block. The last two chunks read may overlap.
   [[gnu::always_inline]] uint64_t of_block(std::string_view text) const {
     const size_t last = text.size() - step_bytes;
     uint64_t sum = text.size() * size_key_ + of_step(text.data() + last, last_keys_.data());
     for (size_t at = 0; at < last; at += step_bytes) {
       sum += of_step(text.data() + at, keys_.data() + at / sizeof(uint64_t));
-      asm("" : "+r"(sum));  // Compilers would use vector registers, which can't multiply like this.
+      asm("" : "+r"(sum));  // Prevents vectorising: SIMD lacks this multiplication.
     }
     return sum;
   }

@@ -1,4 +1,4 @@
-// The series that each scrape says about itself, such as `up`.
+// The series that describe each scrape itself, such as `up`.
 #pragma once
 
 #include <cstddef>

@@ -18,7 +18,7 @@
 namespace alloy::prometheus::scrape {
 namespace {
 
-// A slow target must leave the writers time to send what the others have brought.
+// Limits the last scrape at shutdown, so a slow target leaves the writers time to send the rest.
 constexpr Duration last_scrape_time_max = 5s;
 
 struct DebugInfo {
@@ -73,7 +73,7 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   SteadyTime look();
   void follow_destinations();
 
-  std::shared_ptr<const Arguments> applied_;  // The runtime keeps the arguments anyway.
+  std::shared_ptr<const Arguments> applied_;  // Shares the runtime's copy of the arguments.
   MetricsFanout fanout_;
   outgoing::SampleRoute route_{options()};
   outgoing::OutputIdentity destinations_;  // The destinations at the end of the last load.
@@ -81,7 +81,7 @@ class Scrape final : public TakingArguments<Arguments, NoExports> {
   ScrapeMetrics metrics_;
   const int64_t started_ms_;
   TargetSet targets_;
-  // Data of the last update for distributing its targets again.
+  // The data from the last update that is needed to redistribute the targets in the cluster.
   struct Shared {
     Cluster& cluster;
     TargetList targets;

@@ -27,7 +27,7 @@ struct ScrapeMetrics::Numbers {
   Counter body_limit_exceeded;
   Counter duplicates;
   Counter out_of_bounds;
-  std::array<Counter, 2> shed;  // The index is the ShedReason.
+  std::array<Counter, 2> shed;  // These counters are indexed by ShedReason.
   // The metrics of the current job.
   Gauge pool_targets;
   Gauge pool_target_limit;

@@ -22,8 +22,8 @@ Duration exact_place_of(const ScrapeTarget& target) {
   return Duration(target.key() % static_cast<uint64_t>(target.interval.count()));
 }
 
-// Offsets are rounded down, because waking up with cold caches costs as much as scraping a small
-// target.
+// Scrape offsets are rounded down to share wake-ups, since waking with cold caches costs as much as
+// scraping a small target.
 Duration rounding_of(const ScrapeTarget& target) {
   return exact_place_of(target) %
          std::clamp<Duration>(target.interval / places_min, 1ns, place_step_max);

@@ -41,7 +41,7 @@ struct HistogramChoice {
 struct ScrapeTarget {
   uint64_t labels_hash = 0;  // The hash of all labels, including internal ones.
   Target discovered;         // The target as discovery found it, before relabelling.
-  LabelSet public_labels;    // The labels of its series.
+  LabelSet public_labels;    // The labels that the target's series get.
   std::string url;
   Duration interval{};
   Duration timeout{};
@@ -55,10 +55,10 @@ struct ScrapeTarget {
   BatchTarget describe(std::string_view scheme) const;
   // Returns the first moment at or after `when` at which a scrape is due.
   WallTime first_due(WallTime when) const;
-  // Sets `term` to the times of the scrapes that belong to this term in the cluster.
+  // Sets `term` to the times of the scrapes that this node owns according to `in_cluster`.
   void set_term(ClusterTerm in_cluster);
-  // Tells whether the last scrape of this node's term would begin so late that the first one of the
-  // next owner is closer than the scheduled time.
+  // Tells whether this node's last scrape before a handover is so late that the next owner's first
+  // scrape is closer than the scheduled time.
   bool is_missed(WallTime now, Duration late) const {
     return now >= term.until && late > interval / 2;
   }

@@ -25,7 +25,7 @@ class SeriesCache {
     uint32_t size : 28;
     uint32_t is_counted : 1;    // Whether a scrape has counted the series as added.
     uint32_t is_tracked : 1;    // Whether it gets a staleness marker: it has no own timestamp.
-    uint32_t is_live : 1;       // Whether the last scrape sent it as a tracked series.
+    uint32_t is_live : 1;       // Whether the last scrape sent the series, with `is_tracked`.
     uint32_t is_duplicate : 1;  // Whether an earlier line has the same bytes.
     SeriesNumber series;
   };
@@ -47,7 +47,7 @@ class SeriesCache {
 
   // Tells whether the text begins with the series of this entry, and has more behind it.
   [[gnu::always_inline]] bool begins_with(std::string_view text, const Entry& entry) const {
-    // Many short lines mustn't each cost a long hash. find() still finds series with a newline.
+    // Short lines mustn't each cost hashing a long entry. find() still finds series with a newline.
     constexpr size_t usual_bytes_max = 2048;
     if (entry.size > usual_bytes_max && text.substr(0, entry.size).contains('\n')) return false;
     return entry.size < text.size() && hash({text.data(), entry.size}) == entry.hash;

@@ -141,7 +141,8 @@ std::optional<SteadyTime> TargetLoop::next_turn() {
     const bool has_begun = last_start_.has_value();
     const SteadyTime first = first_scrape_time(target);
     if (is_past_term_ || interval_ != target.interval) {
-      // Later components expect the scrape that is due, and learn the longer interval from it.
+      // Downstream components expect the scrape that is already due, and learn the new interval
+      // from it.
       const bool keeps_due = has_begun && !is_past_term_ && next_ + interval_ / 2 < first;
       new_place_ = keeps_due ? std::optional(first) : std::nullopt;
       if (!keeps_due) next_ = first;
@@ -261,7 +262,8 @@ Task<> TargetLoop::scrape() {
   // Memory may have run out while this page was on its way.
   ScrapeGate* const gate = environment_.gate;
   if (fetched.lacks_memory || (gate != nullptr && gate->must_give_way(turn_))) {
-    // The series of all targets may leave no room for any page, and nothing else would free them.
+    // The cached series of all targets may leave no memory for any response, so they are freed
+    // here.
     if (gate != nullptr && gate->has_many_series()) give_up_series();
     co_return shed(ShedReason::memory);
   }

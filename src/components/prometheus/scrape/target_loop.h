@@ -34,7 +34,7 @@ struct LoopSettings {
   bool is_shared = false;  // The nodes of a cluster share the targets.
   size_t body_size_limit = 0;
   wire::NativeHistograms native_histograms = wire::NativeHistograms::ignored;
-  std::string forced_error;  // If not empty, every scrape fails with it, without a request.
+  std::string forced_error;  // If set, every scrape fails with this error, without a request.
   std::shared_ptr<FailureLog> failure_log;
 
   void set_histograms(bool native, bool classic_too, bool convert_classic);
@@ -74,7 +74,7 @@ struct TargetStatus {
 };
 
 // A waiting loop has no coroutine, because there may be tens of thousands. Its owner asks when the
-// next turn is due, and starts the turn then.
+// next scrape is due, and starts it then.
 class TargetLoop {
  public:
   TargetLoop(LoopEnvironment& environment, ScrapeTarget target,
@@ -83,7 +83,7 @@ class TargetLoop {
   TargetLoop(const TargetLoop&) = delete;
   TargetLoop& operator=(const TargetLoop&) = delete;
 
-  // Returns when the next turn is due, or nothing if there is none. Don't call it during a turn.
+  // Returns when take_turn() is next due, if ever. Don't call it while take_turn() runs.
   std::optional<SteadyTime> next_turn();
   // Scrapes, or marks the series of a removed target as stale. It runs on a strand of its own.
   Task<> take_turn();
@@ -99,7 +99,7 @@ class TargetLoop {
   void end(Ending ending);
   bool is_handed_over() const;
   bool is_silent() const;
-  // Cancels a turn that is still waiting to begin.
+  // Cancels a scrape that is still waiting to begin.
   void interrupt();
   TargetStatus status() const;
   void add_to(TargetCounts& counts) const;
@@ -166,7 +166,7 @@ class TargetLoop {
   int64_t succeeded_ms_ = 0;         // The time of the last scrape, or 0 if it failed.
   size_t known_body_bytes_ = 0;      // The size of the response that the cached series came from.
   bool has_succeeded_ = false;
-  bool is_gone_ = false;    // Set if the next turn has to mark the series as stale.
+  bool is_gone_ = false;    // If set, the series get staleness markers at the next interval.
   bool is_marked_ = false;  // Set once the series have been marked as stale.
 
   mutable Mutex mutex_;

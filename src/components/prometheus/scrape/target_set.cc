@@ -168,8 +168,8 @@ void TargetSet::update(const TargetList& targets, std::span<const ClusterTerm> t
     loops_.insert(before.extract(loop));
     target = wanted.erase(target);
   }
-  // If targets with the same labels remain on both sides, only the way to reach them has changed.
-  // Their series continue.
+  // If an old and a new target have the same labels, only the way to reach it has changed. Its
+  // series continue.
   std::multimap<uint64_t, Loops::iterator> by_labels;
   for (auto loop = before.begin(); loop != before.end(); ++loop) {
     by_labels.emplace(loop->second->labels().hash(), loop);
@@ -288,7 +288,7 @@ void TargetSet::announce_wake(SteadyTime when) {
   wakes_at_ = when;
 }
 
-// Starts the turns that are due, and returns when the next one is due.
+// Wakes the targets' scrape loops that are due, and returns when the next one is due.
 SteadyTime TargetSet::start_due() {
   const SteadyTime now = environment_.clock.steady();
   while (!due_.empty() && due_.begin()->first <= now)

@@ -36,11 +36,11 @@ class TargetSet final : private ScrapeSource {
   // Stops removed targets from passing on any more data. Call it on the component's strand.
   void silence_former_targets();
 
-  // Additional work of the owner whenever the set wakes up. Returns the time of the next call.
+  // A callback that runs whenever the target set wakes up. It returns the time of its next call.
   using Look = std::function<SteadyTime()>;
   // Scrapes until it is asked to stop. Call it on the component's strand.
   Task<> run(StopToken stop, Look look = {});
-  // Wakes the set, which then calls `look`. It is thread-safe.
+  // Wakes run(), which then calls its `look` callback. Thread-safe.
   void wake() { wake_.notify(); }
 
   // Tells whether no target is left, including those that are ending. Call it on the component's
@@ -54,8 +54,8 @@ class TargetSet final : private ScrapeSource {
     std::set<const TargetLoop*> begun;
     size_t done = 0;
   };
-  // Gives each target one more turn at once, and none after it. `look` calls this until it returns
-  // true, and then the run has to stop.
+  // Scrapes each target once more right away, and never again. The `look` callback calls this until
+  // it returns true, and then run() has to be stopped.
   bool take_last_turns(LastTurns& turns);
 
   // Returns the record of skipped scrapes, which the component reports in its health.
@@ -110,18 +110,19 @@ class TargetSet final : private ScrapeSource {
   bool is_running_ = false;
   TargetRoom room_{target_bytes};
   std::unique_ptr<const Unfinished> unfinished_;
-  std::multimap<SteadyTime, TargetLoop*> due_;  // All loops that wait for their turn.
+  std::multimap<SteadyTime, TargetLoop*> due_;  // The loops, by when their next scrape is due.
   std::map<const TargetLoop*, std::unique_ptr<TargetLoop>> ending_;
 
   Mutex done_mutex_;
-  std::vector<TargetLoop*> done_ GUARDED_BY(done_mutex_);  // The loops whose turn has ended.
+  std::vector<TargetLoop*> done_ GUARDED_BY(done_mutex_);  // The loops that finished a step.
   // The latest time at which the set collects `done_`. It is the maximum while the set is awake.
   SteadyTime wakes_at_ GUARDED_BY(done_mutex_) = SteadyTime::max();
 
   mutable Mutex mutex_;
   Loops loops_ GUARDED_BY(mutex_);
 
-  const std::shared_ptr<void> shown_;  // The targets page's entry. Last, as it uses other members.
+  // The entry on the targets page; declared last, as it uses the rest.
+  const std::shared_ptr<void> shown_;
 };
 
 }  // namespace alloy::prometheus::scrape

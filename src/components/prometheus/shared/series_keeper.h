@@ -19,7 +19,7 @@ class SeriesKeeper {
 
   // This method is thread-safe.
   void keep(const Series& series);
-  // Lets go of the series that nobody has kept since the sweep before the last.
+  // Releases the series for which keep() wasn't called since the sweep before the last.
   void sweep();
   size_t size() const;
   // Remembers when the series that are kept have had their last samples.

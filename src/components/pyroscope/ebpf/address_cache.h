@@ -12,7 +12,7 @@ namespace alloy::pyroscope::ebpf {
 // How long an entry is trusted without a check, in nanoseconds. To check at each sample would take
 // half of the time.
 enum class Trust : uint64_t {
-  // Interpreters that count references use the memory of a function again at once.
+  // Interpreters with reference counting may reuse a freed function's memory at once.
   brief = 100'000'000,
   // Virtual machines only reuse a function's memory after a full garbage collection.
   lasting = 1'000'000'000,

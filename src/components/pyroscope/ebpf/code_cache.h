@@ -13,8 +13,8 @@ namespace alloy::pyroscope::ebpf {
 struct CodeRange {
   uint64_t begin = 0;
   uint64_t end = 0;
-  // The mark is a few bytes that stay at this address as long as the code exists. A range without a
-  // mark stands for addresses where nothing was found, which are searched again after a while.
+  // `mark` is a few bytes that stay at `mark_address` while the code exists. Without them, the
+  // range stands for addresses where nothing was found, which are searched again after a while.
   uint64_t mark_address = 0;
   std::string mark = {};
 };
@@ -54,7 +54,7 @@ class CodeCache {
     entry.checked = now;
     return true;
   }
-  // Removes whatever was at the same addresses before.
+  // Inserts the entry, and removes earlier entries whose addresses overlap it.
   Entries::iterator insert(Entry entry) {
     if (entries_.size() >= entries_max) entries_.clear();
     const uint64_t end = entry.code.end;

@@ -42,10 +42,10 @@ class Collector {
 
   // Sets the targets. Processes that are no longer targets are profiled until the next finish().
   void set_targets(ProcessTargets targets);
-  // The result has to see each sample before add() does. Any thread may use it.
+  // Each sample must go to the returned object before it goes to add(). It is thread-safe.
   ScriptStacks& scripts() { return scripts_; }
   void add(const StackSample& sample);
-  // Adds a thread that stops running. It waits until resume(), which must be told of all threads.
+  // Adds a thread that goes off the CPU. Its sample waits for resume(), which must get all threads.
   void add_waiting(const StackSample& sample);
   void resume(std::vector<ResumedThread> resumed);
   // Forgets the waiting threads, for when reports of resumed threads were lost.
@@ -68,7 +68,7 @@ class Collector {
   struct Process {
     LabelSet labels;           // Empty if the process isn't profiled.
     ProgramCode code;          // Read while the process was alive.
-    Symbolizer::Process seen;  // The same code, as seen when the profile is made.
+    Symbolizer::Process seen;  // The process's code at the time the profile is made.
     ScriptPlaces places;
     Stacks stacks;   // The number of samples per stack.
     Stacks waiting;  // The waiting time per stack, in nanoseconds.

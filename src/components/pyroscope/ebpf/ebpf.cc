@@ -55,7 +55,7 @@ class Session {
     PerfEvents::Options options{.samples_per_second = static_cast<uint64_t>(arguments.sample_rate),
                                 .with_kernel = arguments.kernel_frames,
                                 .wakes = script_languages_of(arguments).any()};
-    TRY(PerfEvents::open(options));  // A trial, to fail before the expensive work below.
+    TRY(PerfEvents::open(options));  // A test, to fail before the expensive work below.
     std::unique_ptr<Session> session(new Session(arguments));
     TRY(session->running_, PerfEvents::open(options));
     if (const double share = std::min(arguments.off_cpu_threshold, 1.0); share > 0) {
@@ -115,7 +115,7 @@ class Session {
   Collector collector_;
   std::unique_ptr<PerfEvents> running_;
   std::unique_ptr<PerfEvents> waiting_;  // Null unless waiting threads are profiled.
-  // The watches are null unless scripts are profiled. They refer to the members above.
+  // These sample watchers are null unless scripts are profiled. They refer to the members above.
   std::unique_ptr<SampleWatch> watch_;
   std::unique_ptr<SampleWatch> waiting_watch_;
 };

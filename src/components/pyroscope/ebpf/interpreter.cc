@@ -49,7 +49,7 @@ class StartingInterpreter final : public Interpreter {
   bool is_there() override { return false; }
 };
 
-// An interpreter of which only the first thread of the process is known to run scripts.
+// An interpreter whose scripts can only be found on the first thread of the process.
 template <class Stacks>
 class FirstThreadInterpreter final : public Interpreter {
  public:
@@ -85,7 +85,7 @@ std::unique_ptr<Interpreter> InterpreterFinder::find_python(int pid, const Memor
   constexpr std::string_view names[] = {"_PyRuntime", "_PyEval_EvalFrameDefault",
                                         "_PyEval_EvalFrameDefault.cold"};
   const auto found = names_.find(pid, region, names);
-  // The program may only be a small part, and the interpreter in a library.
+  // The executable may only be a launcher, with the interpreter in a shared library.
   if (found[0].address == 0 || found[1].address == 0) return nullptr;
   auto stacks = PythonStacks::create(minor, found[0].address, RemoteMemory(pid));
   if (!stacks) return nullptr;

@@ -13,7 +13,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// The function that runs the functions of scripts. Compilers put its rare parts elsewhere.
+// The address ranges of the interpreter's main loop. Compilers move its cold parts elsewhere.
 class InterpreterLoop {
  public:
   InterpreterLoop() = default;
@@ -62,7 +62,7 @@ struct ScriptLanguages {
   bool any() const { return python || ruby || php || perl; }
 };
 
-// Can be used by several threads at once.
+// This class is thread-safe.
 class InterpreterFinder {
  public:
   explicit InterpreterFinder(ScriptLanguages languages) : languages_(languages) {}

@@ -11,7 +11,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// Its parts lie close together, so that an image is a good seed for fuzzers.
+// A fake process memory whose regions lie close together, which makes it a good fuzzer seed.
 class MachineImage : public MemoryImage {
  public:
   // The registers come first, then the stack, code from a file, generated code and objects.

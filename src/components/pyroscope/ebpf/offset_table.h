@@ -10,12 +10,12 @@ namespace alloy::pyroscope::ebpf {
 
 class OffsetTable {
  public:
-  // The value counts from this offset up to the next higher one. Offsets mostly come in order.
+  // Sets the value from `offset` up to the next higher offset. Calls mostly come in order.
   void add(int64_t offset, uint64_t value) {
     entries_.insert(std::ranges::upper_bound(entries_, offset, {}, &Entry::offset),
                     Entry{offset, value});
   }
-  // Returns nothing for an offset before the first one.
+  // Returns the value of the last entry at or before `offset`, or nothing if there is none.
   std::optional<uint64_t> at(int64_t offset) const {
     const auto next = std::ranges::upper_bound(entries_, offset, {}, &Entry::offset);
     if (next == entries_.begin()) return std::nullopt;

@@ -19,7 +19,7 @@ namespace {
 // has no frame pointers that would lead on from the end of the copy.
 constexpr size_t stack_bytes_max = 48 << 10;
 constexpr Duration filling_time_min = 250ms;
-// Less is copied for waiting threads, because the number of their samples is unpredictable.
+// Less stack is copied for waiting threads, since the number of their samples is unpredictable.
 constexpr size_t waiting_stack_bytes = 4 << 10;
 // The expected context switches per second and CPU; the buffer has room for twice as many. Each has
 // one record for the thread that stops, and one for the thread that resumes.
@@ -30,7 +30,8 @@ constexpr Duration take_interval_min = 10ms;  // Polling more often would cost t
 constexpr size_t frames_bytes_max = 1100;
 #ifdef __x86_64__
 constexpr bool has_stack_walk = true;
-constexpr uint64_t registers = 1 << 6 | 1 << 7 | 1 << 8;  // In the order of `struct Registers`.
+// The mask for `struct Registers`, in order.
+constexpr uint64_t registers = 1 << 6 | 1 << 7 | 1 << 8;
 #else
 constexpr bool has_stack_walk = false;
 constexpr uint64_t registers = 0;
@@ -99,7 +100,7 @@ Result<std::unique_ptr<PerfEvents>> PerfEvents::open(const Options& options) {
   perf_event_attr attributes = attributes_for(options);
   std::unique_ptr<PerfEvents> events(new PerfEvents);
   events->wakes_ = options.wakes;
-  // Half of the time that the events need to fill the memory.
+  // The buffer is read after half of the time that the events need to fill it.
   const size_t sample_bytes = frames_bytes_max + attributes.sample_stack_user;
   const size_t bytes_per_second =
       options.stops_per_sample > 0
@@ -111,7 +112,7 @@ Result<std::unique_ptr<PerfEvents>> PerfEvents::open(const Options& options) {
   for (int cpu = 0; cpu < cpus; ++cpu) {
     const auto descriptor = static_cast<int>(
         ::syscall(SYS_perf_event_open, &attributes, -1, cpu, -1, PERF_FLAG_FD_CLOEXEC));
-    if (descriptor < 0 && errno == ENODEV) continue;  // The CPU is off.
+    if (descriptor < 0 && errno == ENODEV) continue;  // The CPU is offline.
     if (descriptor < 0) return fail(fmt::format("perf_event_open: {}", why_not(errno)));
     events->rings_.push_back(std::make_unique<SampleRing>(cpu, descriptor));
     if (const int error = events->rings_.back()->map(); error != 0) {

@@ -16,7 +16,7 @@ std::string_view container_of(std::string_view cgroup);
 class ProcessTargets {
  public:
   ProcessTargets() = default;
-  // Without `targets_only`, processes that belong to no target have one without labels.
+  // Without `targets_only`, processes that match no target are profiled without labels.
   ProcessTargets(const TargetList& targets, bool targets_only);
 
   // The labels of the process's profiles; null if it isn't profiled. Blocks.

@@ -21,8 +21,8 @@ std::optional<size_t> frames_before(const StackSample& sample, uint64_t stack_po
   return std::nullopt;
 }
 
-// Asks a virtual machine about the frame whose instruction is `address`. If it knows its functions,
-// they join the script, and a marker replaces the address. Returns the caller, if it knows that.
+// Asks a virtual machine about the frame at `address`. If it knows the frame's functions, they are
+// added to `script` and a marker replaces the address. Returns the caller's registers, if known.
 std::optional<Registers> read_machine_frame(VirtualMachine& machine, const MachineFrame& frame,
                                             ScriptStack& script, uint64_t& address) {
   const size_t before = script.frames.size();
@@ -35,8 +35,8 @@ std::optional<Registers> read_machine_frame(VirtualMachine& machine, const Machi
   return caller;
 }
 
-// Appends addresses that the kernel has found by frame pointers. A virtual machine knows compiled
-// functions by these alone. `halt` is that of the first one.
+// Appends the addresses that the kernel has found by frame pointers, which suffice to identify a
+// virtual machine's compiled functions. `halt` says why the first frame isn't running.
 void add_by_frame_pointers(std::span<const uint64_t> found, Halt halt, uint64_t time,
                            const ProgramCode& code, ScriptStack& script,
                            std::vector<uint64_t>& addresses) {
@@ -89,7 +89,8 @@ bool ProgramStacks::walk(const StackSample& sample, std::span<const uint64_t> by
   };
   const StackWalk walk = walk_stack(*sample.registers, sample.stack, find, addresses, ask);
   if (walk.end == WalkEnd::outermost) {
-    // The thread ran no script when it was sampled, but soon after.
+    // Without an interpreter frame in the sample, the script only began afterwards, so it is
+    // dropped.
     if (is_interpreted && !has_loop) script.frames.clear();
     return true;
   }

@@ -25,7 +25,7 @@ class ProgramStacks {
  public:
   explicit ProgramStacks(VirtualMachines::Enabled machines) : machines_(machines) {}
 
-  // Looks at a process as it is now.
+  // Reads which code a process currently has loaded.
   ProgramCode code_of(int pid);
   // Returns the stack of a sample as sampled_frames.h describes it. `script` is what an interpreter
   // ran, if anything; otherwise it gets the functions of a virtual machine.
@@ -36,7 +36,7 @@ class ProgramStacks {
 
  private:
   const MemoryRegion* region_of(ProgramCode& code, uint64_t address);
-  // Appends the callers by the copy of the stack. Returns false if frame pointers may know more.
+  // Appends the callers found by unwinding the stack copy. False if frame pointers may find more.
   bool walk(const StackSample& sample, std::span<const uint64_t> by_frame_pointers,
             ProgramCode& code, ScriptStack& script, std::vector<uint64_t>& addresses);
 

@@ -1,6 +1,6 @@
-// Reads structures in the memory of another process, which goes on meanwhile: whatever is read may
-// be gone, or something else. Pages are kept until told otherwise, as what belongs together mostly
-// lies together and each system call takes longer than copying a page.
+// Reads structures in the memory of another process. That process keeps running, so the data may be
+// freed or overwritten. Pages are cached until cleared, since related data is mostly adjacent and a
+// system call costs more than copying a page.
 #pragma once
 
 #include <array>

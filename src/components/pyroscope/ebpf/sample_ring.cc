@@ -110,7 +110,7 @@ uint64_t SampleRing::take(const std::function<void(const StackSample&)>& visit,
     const bool is_stop = (header.misc & PERF_RECORD_MISC_SWITCH_OUT) != 0;
     if (header.type == PERF_RECORD_SWITCH_CPU_WIDE && !is_stop && resumed != nullptr &&
         record.size() >= 3 * record_unit) {
-      uint64_t words[3];  // The previous thread, this process and thread, and the time.
+      uint64_t words[3];  // The record: the previous thread, the resumed pid and tid, the time.
       std::memcpy(words, record.data(), sizeof words);
       resumed->push_back({static_cast<int>(words[1] >> 32), words[2]});
     }

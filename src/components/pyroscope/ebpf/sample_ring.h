@@ -25,7 +25,7 @@ struct StackSample {
   CopiedStack stack;
 };
 
-// A thread that runs again after others.
+// The event of a thread being scheduled back onto a CPU.
 struct ResumedThread {
   int thread = 0;
   uint64_t time = 0;
@@ -40,14 +40,14 @@ inline constexpr uint64_t script_marker = static_cast<uint64_t>(-1);
 inline constexpr uint64_t caller_marker = static_cast<uint64_t>(-2);
 // Our own marker for a virtual machine's frame, until its functions replace the marker.
 inline constexpr uint64_t machine_marker = static_cast<uint64_t>(-3);
-// Markers are above all addresses.
+// Values from here on are markers in a stack trace, not addresses.
 inline constexpr uint64_t marker_min = static_cast<uint64_t>(-4095);
 
 // Parses a record of the kernel. Returns false if it isn't a sample. `record` is the aligned data
 // after the header.
 bool read_sample(std::span<const char> record, StackSample& sample);
 
-// One thread takes the samples, and another one may look at them before.
+// A ring buffer of samples. One thread consumes them, and another may inspect them before that.
 class SampleRing {
  public:
   // The size of every record is a multiple of this number.
@@ -69,7 +69,7 @@ class SampleRing {
   uint64_t take(const std::function<void(const StackSample&)>& visit,
                 std::vector<ResumedThread>* resumed);
 
-  // Until end_looking(), take() only returns samples that look() has seen, unless that lags.
+  // Until end_looking(), take() only returns samples that look() has visited, unless look() lags.
   void begin_looking();
   void end_looking() { is_looked_at_ = false; }
   // Visits the samples that have arrived since the last call, without their stack copies.

@@ -19,7 +19,7 @@ class SampleWatch {
   // `events` must have the option `wakes` and outlive the watch. Their samples can still be taken
   // meanwhile. `visit` is called on several threads at once.
   static Result<std::unique_ptr<SampleWatch>> start(const PerfEvents& events, Visit visit);
-  // Waits for its threads.
+  // Waits until the watching threads have ended.
   ~SampleWatch();
 
  private:

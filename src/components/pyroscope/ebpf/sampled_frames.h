@@ -25,7 +25,7 @@ void visit_frames(const std::vector<uint64_t>& addresses, const Visit& visit) {
       kind = address == kernel_marker   ? FrameKind::kernel
              : address == script_marker ? FrameKind::script
                                         : FrameKind::program;
-      is_innermost = address != caller_marker;  // Only callers begin with a return address.
+      is_innermost = address != caller_marker;  // Only callers' frames hold return addresses.
       continue;
     }
     const bool is_return = !std::exchange(is_innermost, false) && kind != FrameKind::script;

@@ -13,7 +13,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// Can be used by several threads at once.
+// This class is thread-safe.
 class ScriptStacks {
  public:
   explicit ScriptStacks(ScriptLanguages languages) : finder_(languages) {}
@@ -39,7 +39,7 @@ class ScriptStacks {
     Mutex mutex;
     bool is_identified GUARDED_BY(mutex) = false;
     uint64_t failures GUARDED_BY(mutex) = 0;  // After failed reads, retries get ever rarer.
-    std::unique_ptr<Interpreter> interpreter GUARDED_BY(mutex);  // Null if the process runs none.
+    std::unique_ptr<Interpreter> interpreter GUARDED_BY(mutex);  // Null if there is no interpreter.
   };
   std::shared_ptr<Process> process_of(int pid);
   void identify(int pid, Process& process) REQUIRES(process.mutex);
@@ -49,7 +49,7 @@ class ScriptStacks {
   std::shared_ptr<const ProcessTargets> targets_ GUARDED_BY(mutex_) =
       std::make_shared<ProcessTargets>();
   std::unordered_map<int, std::shared_ptr<Process>> processes_ GUARDED_BY(mutex_);
-  // The key is thread and time.
+  // The key is the thread id and the time of the sample.
   std::map<std::pair<int, uint64_t>, ScriptStack> stacks_ GUARDED_BY(mutex_);
   uint64_t round_ GUARDED_BY(mutex_) = 1;
 };

@@ -13,11 +13,11 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// A frame for which no file has a rule.
+// A stack frame for which no executable file has an unwinding rule.
 struct MachineFrame {
   Registers registers;
   Halt halt = Halt::call;
-  CopiedStack stack = {};  // The copy is empty if only the instruction is known.
+  CopiedStack stack = {};  // The stack's copy; empty if only the instruction is known.
   std::span<const MemoryRegion> regions = {};  // The caller owns the regions.
   uint64_t time = 0;                           // The time of the sample, in nanoseconds.
 

@@ -20,7 +20,7 @@ class VirtualMachines {
   };
   explicit VirtualMachines(Enabled enabled) : enabled_(enabled) {}
 
-  // Returns null if the process runs none. `regions` are its present ones.
+  // Returns the process's virtual machine, or null. `regions` are its current memory mappings.
   std::shared_ptr<VirtualMachine> find(int pid, std::span<const MemoryRegion> regions);
   // Forgets the virtual machines that haven't been used since the call before the last.
   void forget_unused();
@@ -30,7 +30,7 @@ class VirtualMachines {
     std::shared_ptr<VirtualMachine> machine;
     uint64_t used = 0;
   };
-  // Returns null unless the region is from the file of a machine whose version is known.
+  // Returns null unless the memory region maps the file of a virtual machine with a known version.
   std::unique_ptr<VirtualMachine> open(int pid, const MemoryRegion& region);
 
   const Enabled enabled_;

@@ -23,13 +23,13 @@ namespace alloy::pyroscope::java {
 namespace {
 
 constexpr Duration look_interval = 20ms;
-constexpr int looks_max = 300;  // That makes six seconds, enough for a busy machine.
+constexpr int looks_max = 300;  // Six seconds in all, enough for a busy machine.
 constexpr std::chrono::seconds answer_time_max{10};
 constexpr size_t answer_bytes_max = 64 << 10;
 
 class Socket {
  public:
-  // Only the process itself may be at the other end.
+  // Connects to the socket, and fails unless its peer is the process `pid` itself.
   Result<> connect(int pid, const std::string& path) const {
     TRY(const FileHandle file, find_file_of(pid, path, S_IFSOCK));
     sockaddr_un address = {};
@@ -78,7 +78,7 @@ class Socket {
   const FileHandle socket_{::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)};
 };
 
-// Asks the machine to open its socket.
+// Asks the JVM to open its attach socket.
 Result<> invite(int pid, const std::string& socket) {
   // SIGQUIT would end other programs, even those in Go, although they catch it.
   const std::string status = read_file(fmt::format("/proc/{}/status", pid)).value_or("");

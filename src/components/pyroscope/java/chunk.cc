@@ -12,7 +12,7 @@ constexpr size_t header_bytes = 68;
 constexpr uint64_t metadata_event = 0;
 constexpr uint64_t checkpoint_event = 1;
 constexpr int depth_max = 16;
-constexpr size_t name_bytes_max = 256;  // All types and fields may refer to one long text.
+constexpr size_t name_bytes_max = 256;  // Limited, as all types and fields may share one long name.
 
 enum class TextEncoding : uint8_t { null, empty, pooled, utf8, characters, latin1 };
 
@@ -105,7 +105,7 @@ struct Chunk::Element {
     }
     for (uint64_t left = reader.varint(); left > 0 && !reader.is_broken(); --left) {
       if (depth == 0) {
-        reader.take(UINT64_MAX);  // Breaks the reader: no valid file nests this deeply.
+        reader.take(UINT64_MAX);  // Forces a read error: no valid file nests this deeply.
         break;
       }
       element.children.push_back(read(reader, texts, depth - 1));

@@ -1,12 +1,12 @@
-// A part of a flight recording that can be read by itself: what its types have, the pools of what
-// events refer to, and the events.
+// A self-contained chunk of a Java flight recording: its type definitions, constant pools and
+// events.
 #pragma once
 
 #include "components/pyroscope/java/flight_recording.h"
 
 namespace alloy::pyroscope::java {
 
-// Steps through bytes; after the first that are missing everything reads as zero.
+// Reads bytes in sequence. After a read past the end, all further reads return zero.
 class ByteReader {
  public:
   ByteReader(std::string_view bytes, size_t position) : bytes_(bytes), position_(position) {}
@@ -29,7 +29,7 @@ class Chunk {
   struct Field {
     std::string name;
     uint64_t type = 0;
-    bool is_pooled = false;  // The value is a key into the pool of its type.
+    bool is_pooled = false;  // The value is a key into its type's constant pool.
     bool is_array = false;
   };
   struct Type {
@@ -50,8 +50,8 @@ class Chunk {
  private:
   struct Element;
 
-  // Types without fields take no bytes, and checkpoints can be read twice. So values and the bytes
-  // of texts are counted: when there is no room left for them, the reader breaks.
+  // Limits the number of values and text bytes, since types without fields take no input and
+  // checkpoints can be read twice. Beyond the limit, reading fails.
   size_t room() const { return 4 * bytes_.size(); }
   bool read_types(size_t position);
   void add_type(const Element& element);
@@ -64,7 +64,7 @@ class Chunk {
   int64_t ticks_per_second_ = 1'000'000'000;
   size_t metadata_position_ = 0;
   std::unordered_map<uint64_t, Type> types_;
-  // The key is the type.
+  // The constant pools, by type id.
   std::unordered_map<uint64_t, std::unordered_map<int64_t, RecordedValue>> pools_;
 };
 

@@ -104,7 +104,7 @@ class Java final : public ComponentWith<Arguments> {
   ProfilingLoops<int, ProfiledProcess> processes_;
 };
 
-// Grafana Alloy brings async-profiler along: a configuration without `dist` is right, and starts.
+// Grafana Alloy bundles async-profiler, so a configuration without `dist` is valid and must start.
 Result<> Java::find_profiler(const Arguments& arguments) {
   if (profiler_ && dist_ == arguments.dist) return {};
   auto found = arguments.dist.empty() ? AsyncProfiler::find() : AsyncProfiler::open(arguments.dist);

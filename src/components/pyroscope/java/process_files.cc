@@ -23,7 +23,7 @@ std::string name_of(std::string_view path) { return std::string(path.substr(path
 }  // namespace
 
 uint64_t start_time_of(int pid) {
-  constexpr size_t place = 19;  // The field's index after the name, which may contain brackets.
+  constexpr size_t place = 19;  // starttime's index after the name, which may contain ")".
   const std::string text = read_file(fmt::format("/proc/{}/stat", pid)).value_or("");
   const size_t name_end = text.rfind(") ");
   if (name_end == std::string::npos) return 0;

@@ -13,7 +13,7 @@ namespace alloy::pyroscope::java {
 // process that gets the id later has another time.
 uint64_t start_time_of(int pid);
 
-// Writes a program's file into a folder that only root may write to, which is made if need be.
+// Writes a program's file into a folder that only root may write to, creating the folder if needed.
 Result<> write_program_of(int pid, const std::string& path, std::string_view content);
 Result<std::string> read_file_of(int pid, const std::string& path, size_t bytes_max);
 // Makes a new, empty file that belongs to the owner of the process, in place of any other.

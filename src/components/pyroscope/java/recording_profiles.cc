@@ -53,7 +53,7 @@ NamedProfile make_profile(Kind kind, int64_t period) {
       return of_memory("alloc_outside_tlab_objects", "alloc_outside_tlab_bytes", space);
     case Kind::weighted:
       return of_memory("alloc_sample_objects", "alloc_sample_bytes", space);
-    case Kind::native:  // Queries name the type of the period, and Grafana Alloy gives it none.
+    case Kind::native:  // No period type, as in Grafana Alloy, since queries name it.
       return of_memory("malloc_objects", "malloc_bytes", {});
     case Kind::live:
       return {"memory", StackProfile({{"live", "count"}}, {"objects", "count"}, 1)};
@@ -81,7 +81,7 @@ class Profiles {
       if (event.name_in("state") != "STATE_SLEEPING") add_time(event, Kind::cpu);
       if (event_ == "wall") add_time(event, Kind::wall);
     } else if (name == "profiler.WallClockSample") {
-      // With another event, the time on the CPU has samples of its own.
+      // Unless the profiled event is "wall", CPU time has samples of its own.
       if (event_ == "wall" && event.name_in("state") == "STATE_RUNNABLE")
         add_time(event, Kind::cpu);
       add_time(event, Kind::wall);
@@ -130,7 +130,7 @@ class Profiles {
     return interval > 0 ? interval : wall_period_default;
   }
 
-  // One event may stand for several samples of a thread that hasn't moved.
+  // One event may stand for several samples of a thread whose stack hasn't changed.
   void add_time(const RecordedEvent& event, Kind kind) {
     const int64_t samples = std::clamp<int64_t>(event.number("samples"), 1, samples_max);
     add(event, kind, {period_of(kind) * samples});
@@ -157,7 +157,7 @@ class Profiles {
   const RecordingSpan& span_;
   std::string event_;
   int64_t interval_;  // Nanoseconds between samples of the event; 0 means the default.
-  // The interval of wall-clock samples, if they have their own.
+  // The interval of wall-clock samples, if it is set separately.
   std::optional<int64_t> wall_interval_;
   std::map<Kind, NamedProfile> profiles_;
 };

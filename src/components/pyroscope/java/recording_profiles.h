@@ -20,7 +20,7 @@ struct RecordedProfile {
 struct RecordingSpan {
   WallTime started;
   Duration duration;
-  // These two apply if the recording doesn't state its own settings.
+  // The rate and the event apply if the recording doesn't state its own settings.
   int64_t sample_rate = 100;  // Samples per second of CPU time.
   std::string event = {};
   bool is_per_thread = false;  // The name of the thread becomes the outermost frame.

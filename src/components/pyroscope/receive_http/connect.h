@@ -23,7 +23,7 @@ Task<Result<std::string>> read_rpc_message(net::ServerRequest* request, RpcEncod
 // `message` is in the request's encoding.
 net::ServerResponse answer_rpc(RpcEncoding encoding, std::string message);
 
-// A code in the spelling of Connect, its number in gRPC, and the HTTP status that goes with it.
+// An RPC status: its name in the Connect protocol, its gRPC number and its HTTP status.
 struct RpcCode {
   std::string_view name;
   int number;

@@ -172,7 +172,7 @@ Task<net::ServerResponse> Service::push(std::shared_ptr<Service> self, net::Serv
       receipt->fail("a series has no labels");
       continue;
     }
-    // Each component on the way copies the labels.
+    // The size is limited because each later component copies the labels.
     if (label_bytes(series.labels) > series_labels_bytes_max) {
       receipt->fail("the labels of a series take more than 4 MiB");
       continue;

@@ -18,7 +18,7 @@ struct ProfileKind {
   std::string_view name;
   std::string_view path;
   bool is_enabled;
-  bool takes_time;  // The program measures while the request is open.
+  bool takes_time;  // The target records this profile while the request is open.
 };
 inline constexpr ProfileKind memory_kind = {"memory", "/debug/pprof/allocs", true, false};
 inline constexpr ProfileKind block_kind = {"block", "/debug/pprof/block", true, false};
@@ -142,7 +142,7 @@ struct Arguments {
         block<&T::clustering>("clustering", "How the nodes of a cluster share the targets."));
   }
   Result<> validate();
-  // How long targets measure: unless `delta_profiling_duration` is set, nearly all the time.
+  // Returns how long a target profiles: `delta_profiling_duration`, or nearly the whole interval.
   Duration measuring_duration() const;
 };
 

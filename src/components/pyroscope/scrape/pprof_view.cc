@@ -10,7 +10,7 @@
 namespace alloy::pyroscope::scrape {
 namespace {
 
-// Go's profiles have up to four. Each sample takes memory for all of them.
+// Go's profiles have up to four value types. Each sample takes memory for all of them.
 constexpr size_t value_types_max = 64;
 constexpr size_t view_bytes_max = 256 << 20;
 
@@ -26,7 +26,7 @@ uint64_t mix(uint64_t hash, uint64_t value) {
 uint64_t mix(uint64_t hash, std::string_view text) {
   return XXH3_64bits_withSeed(text.data(), text.size(), hash);
 }
-// This is enough for a value that is a hash itself.
+// This cheap mixing is enough for a value that is already a hash.
 uint64_t mix_hashes(uint64_t hash, uint64_t other) {
   return (std::rotl(hash, 29) ^ other) * 0x9e3779b97f4a7c15;
 }
@@ -109,7 +109,7 @@ bool PprofView::read_fields(std::string_view profile) {
   ProtobufReader fields(profile);
   while (fields.next()) {
     const std::string_view message = fields.bytes();
-    // Except in a string, each byte can be a reference.
+    // Except in the string table, each byte of a field may decode to a 32-bit reference.
     if (!charge(sizeof(Sample) + (fields.field() == 6 ? 0 : message.size() * sizeof(uint32_t))))
       return false;
     switch (fields.field()) {
@@ -198,7 +198,7 @@ bool PprofView::read_location(size_t index) {
   return !fields.is_broken();
 }
 
-// Returns the hash with the label in it.
+// Reads a label, and returns `hash` with the label mixed in.
 uint64_t PprofView::read_label(std::string_view message, uint64_t hash) {
   for (ProtobufReader label(message); label.next();) {
     hash = mix(hash, uint64_t{label.field()});

@@ -16,7 +16,7 @@ namespace alloy::pyroscope::scrape {
 // and references to those that don't exist are left out.
 class PprofView {
  public:
-  // A part of one of the long lists.
+  // A range of indices in one of the lists that all samples share.
   struct Range {
     uint32_t begin = 0;
     uint32_t end = 0;
@@ -51,7 +51,7 @@ class PprofView {
   std::span<const uint32_t> locations_of(const Sample& sample) const {
     return part(indexes_, sample.locations);
   }
-  // The strings that its labels refer to.
+  // Returns the indices of the strings that the sample's labels refer to.
   std::span<const uint64_t> strings_of(const Sample& sample) const {
     return part(label_strings_, sample.strings);
   }
@@ -65,7 +65,7 @@ class PprofView {
   std::vector<Location> locations;
   std::vector<Function> functions;
   std::vector<std::string_view> strings;
-  // All other fields as they stand, and the strings that they refer to.
+  // These hold all other protobuf fields unchanged, and the strings that they refer to.
   std::vector<std::string_view> other_fields;
   std::vector<uint64_t> other_strings;
 
@@ -75,7 +75,7 @@ class PprofView {
    public:
     static constexpr uint32_t none = UINT32_MAX;
 
-    // Ids up to `count` are the ones to expect.
+    // Prepares a direct lookup table for the ids up to `count`.
     void expect(size_t count) { of_small_ids_.assign(count + 1, none); }
     void set(uint64_t id, size_t index);
     uint32_t find(uint64_t id) const {
@@ -99,7 +99,7 @@ class PprofView {
   uint64_t hash_at(uint64_t index) const {
     return index < strings.size() ? string_hashes_[index] : 0;
   }
-  // Counts memory that is about to be taken. False: it is too much.
+  // Charges memory that is about to be allocated. Returns false if it exceeds the limit.
   bool charge(size_t bytes);
   bool read_fields(std::string_view profile);
   bool read_other(std::string_view message, uint32_t field, uint64_t number);
@@ -113,7 +113,8 @@ class PprofView {
   std::vector<std::string_view> type_messages_;
   Indexes function_indexes_;
   Indexes location_indexes_;
-  std::vector<uint32_t> indexes_;  // The functions of locations, then the locations of samples.
+  // Function indexes of locations, then location indexes of samples.
+  std::vector<uint32_t> indexes_;
   std::vector<uint64_t> label_strings_;
   std::vector<int64_t> values_;
   std::vector<uint64_t> stack_;  // The ids in the sample that is being read.

@@ -47,7 +47,7 @@ class Excerpt {
     for (const uint64_t index : profile_.strings_of(sample)) use_string(index);
   }
 
-  // Adds what the samples refer to.
+  // Appends the locations and other entries that the samples refer to, and returns the profile.
   std::string finish() {
     for (size_t i = 0; i < profile_.locations.size(); ++i) {
       if (!location_is_used_[i]) continue;
@@ -77,7 +77,7 @@ class Excerpt {
 
   const PprofView& profile_;
   std::string out_;
-  // These two are reused from sample to sample.
+  // The next two buffers are reused for each sample.
   std::string message_;
   std::string packed_;
   std::vector<bool> location_is_used_;

@@ -1,7 +1,7 @@
-// Profiles that count from the start of a program become differences: from each value that only
-// grows, the one of the profile before is subtracted.
+// Turns cumulative profiles into deltas: from each value that only grows, the previous profile's
+// value is subtracted.
 //
-// Only samples are looked into. What they refer to is copied as it came, or left out.
+// Only samples are parsed. The data that they refer to is copied unchanged, or left out.
 #pragma once
 
 #include <optional>

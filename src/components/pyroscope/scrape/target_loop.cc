@@ -54,7 +54,7 @@ TargetStatus TargetLoop::status() const {
   return status;
 }
 
-// Targets spread over the interval, each at a place of its own.
+// Each target has its own offset in the interval, which spreads the scrapes.
 Duration TargetLoop::first_pause(Duration interval) const {
   const std::string key = target_.key();
   const auto length = static_cast<uint64_t>(interval.count());
@@ -100,7 +100,7 @@ Task<> TargetLoop::run(std::shared_ptr<TargetLoop> self, StopToken stop) {
     const auto result = co_await self->scrape(settings, ended);
     if (ended.stop_requested()) co_return;
     self->note(result, begun, clock.steady() - start);
-    // After a long scrape, turns are skipped but not moved.
+    // After a long scrape, missed scrapes are skipped and the schedule stays the same.
     next += settings->interval;
     const SteadyTime now = clock.steady();
     if (next < now) next += settings->interval * ((now - next) / settings->interval + 1);
@@ -109,7 +109,7 @@ Task<> TargetLoop::run(std::shared_ptr<TargetLoop> self, StopToken stop) {
 
 Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, StopToken stop) {
   CO_TRY(skip_from(MemoryLevel::over));
-  // A target that measures must respond one second before the next turn.
+  // A target that profiles during the request gets the interval minus one second as extra time.
   const Duration timeout =
       settings->timeout + (target_.measuring > 0s ? settings->interval - 1s : 0s);
   const auto response = co_await settings->client->fetch(
@@ -129,7 +129,7 @@ Task<Result<>> TargetLoop::scrape(std::shared_ptr<const LoopSettings> settings, 
     const MutexLock lock(mutex_);
     status_.last_bytes = response->body.size();
   }
-  // A target that measures has subtracted what was there before the request.
+  // A target that profiles for a duration already returns a delta, so nothing is subtracted here.
   if (!counts_from_start(target_) || target_.measuring > 0s) co_return pass_on(response->body);
   co_return co_await run_blocking(environment_.calculating,
                                   [&] { return subtract_and_pass_on(response->body); });
@@ -153,7 +153,7 @@ Result<> TargetLoop::subtract_and_pass_on(std::string_view profile) {
 Result<> TargetLoop::pass_on(std::string_view profile) {
   LabelBuilder labels;
   labels.reset(target_.labels.labels());
-  // Pyroscope is not to subtract once more.
+  // The profile is already a delta, so Pyroscope must not compute one again.
   if (counts_from_start(target_)) labels.set("__delta__", "false");
   const RawProfile raw{.id = {}, .encoded = profile};
   const Result<> passed =

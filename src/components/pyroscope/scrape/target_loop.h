@@ -49,7 +49,7 @@ class TargetLoop {
     MemoryBudget* memory;  // The budget may be null.
     Clock& clock;
     const Logger& logger;
-    AnyExecutor calculating;  // Runs the work that would hold up other profiles.
+    AnyExecutor calculating;  // Runs computations that would delay other profiles.
   };
 
   TargetLoop(Environment environment, ProfileTarget target,
@@ -77,7 +77,7 @@ class TargetLoop {
   const Environment environment_;
   const ProfileTarget target_;
   StopSource stop_;
-  Duration interval_ = 0s;  // The interval of the turns.
+  Duration interval_ = 0s;  // The time between scrapes.
   ProfileDifference difference_;
   mutable Mutex mutex_;
   std::shared_ptr<const LoopSettings> settings_ GUARDED_BY(mutex_);

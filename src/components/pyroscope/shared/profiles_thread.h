@@ -16,7 +16,7 @@ namespace alloy::pyroscope {
 
 class ProfilesThread {
  public:
-  // `usual` does the work if the system has no more threads.
+  // The executor `usual` does the work if no thread can be started.
   explicit ProfilesThread(Executor& usual) : usual_(usual) {}
 
   // The thread starts with the first call, which may come from any thread.

@@ -19,7 +19,8 @@ class ProfilingLoops {
  public:
   explicit ProfilingLoops(AnyExecutor executor) : tasks_(std::move(executor)) {}
 
-  // Selects the loops again. Loops that aren't named while this object lives end with it.
+  // Selects the profiling loops anew: those not named while this object lives end when it is
+  // destroyed.
   class Choice {
    public:
     explicit Choice(ProfilingLoops& loops) : loops_(loops), lock_(loops.mutex_) {

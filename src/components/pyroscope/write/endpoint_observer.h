@@ -1,5 +1,5 @@
-// The way of a profile to its endpoint: Connect (https://connectrpc.com/docs/protocol) for what was
-// pushed or scraped, a plain POST for what came to `/ingest`.
+// Sends a profile to its endpoint: by Connect (https://connectrpc.com/docs/protocol) if it was
+// pushed or scraped, by a plain POST if it came to `/ingest`.
 #pragma once
 
 #include <memory>
@@ -15,16 +15,16 @@
 namespace alloy::pyroscope::write {
 
 struct PushSettings {
-  // The endpoint's query stays for pushes; on /ingest, the profile's replaces it.
+  // Push requests keep the endpoint's URL query. For /ingest, the profile's query replaces it.
   static PushSettings for_endpoint(net::Url endpoint);
 
-  std::string base_url;  // Without a query, and without a slash at its end.
+  std::string base_url;  // The URL without its query and trailing slash.
   std::string push_url;
   bool retry_on_429 = true;
   TracingArguments tracing = {};
 };
 
-// Speaks these protocols, counts what becomes of the profiles, and tells those who wait for it.
+// Handles the push protocols, counts each profile's outcome, and notifies waiting senders.
 class EndpointObserver final : public outgoing::HttpObserver {
  public:
   EndpointObserver(PushSettings settings, std::shared_ptr<EndpointMetrics> metrics,

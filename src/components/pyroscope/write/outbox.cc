@@ -9,12 +9,12 @@
 namespace alloy::pyroscope::write {
 namespace {
 
-// Senders hear what the endpoints say if that comes within this time. Afterwards it is enough that
-// the profiles are safe: clients would give up and send them again.
+// Senders get the endpoints' answer if it comes within this time. After that it is enough that the
+// profiles are stored safely, since clients would give up and send them again.
 constexpr Duration delivery_timeout = 15s;
 constexpr Duration look_interval = 1s;
 
-// A record may be answered in halves, so its profiles are counted; one without any counts as one.
+// Returns the record's number of profiles, at least 1, since it may be sent in halves.
 size_t weight_of(const queue::RecordInfo& info) {
   return std::max<size_t>(info.counts[profiles_count], 1);
 }
@@ -105,7 +105,7 @@ void Outbox::set_endpoints(std::vector<std::string> keys) {
   endpoints_ = std::move(keys);
 }
 
-// Writers that share a status may refuse in any order, and it must not depend on that.
+// Keeps the highest status, so that the result doesn't depend on the order of writers' refusals.
 static void raise_to(std::atomic<int>& highest, int status) {
   int before = highest;
   while (before < status && !highest.compare_exchange_weak(before, status)) {

@@ -27,15 +27,14 @@ class Outbox {
   Outbox(std::shared_ptr<queue::Log> log, Clock& clock,
          std::map<std::string, std::string> external_labels, AnyExecutor executor);
 
-  // From any thread. When it returns, the profiles survive the process, or are on their way to the
-  // endpoints; their delivery is kept until they are safe or the endpoints have answered. It tells
-  // whether the endpoints took them, if they soon answer. Fails if they are too large for the
-  // queue.
+  // Thread-safe. On return, the profiles are on disk or being sent. Their acknowledgement waits
+  // until they are safe or the endpoints have answered, and reports the endpoints' answer if that
+  // comes soon. Fails if the profiles are too large for the queue.
   Result<> receive(const ProfileBatch& batch);
   // Tells whether the disk refuses data, and the memory that stands in for it is full.
   bool is_full() const;
 
-  // The names of the readers that send what goes in here.
+  // Sets the names of the queue readers, one per endpoint, that send this outbox's profiles.
   void set_endpoints(std::vector<std::string> keys);
   // Notes that a reader has finished a record. `refusal` is null unless the endpoint refused it.
   void settle(const queue::Record& record, const outgoing::Answer* refusal);
@@ -51,7 +50,7 @@ class Outbox {
   struct Waiting {
     DeliveryPointer delivery;
     std::shared_ptr<std::atomic<int>> refusal_status;
-    size_t open = 0;  // The profiles without a response, once for each endpoint.
+    size_t open = 0;  // Unanswered profiles, counted once per endpoint.
     SteadyTime until;
   };
 
@@ -69,7 +68,7 @@ class Outbox {
   mutable Mutex mutex_;
   std::vector<std::string> endpoints_ GUARDED_BY(mutex_);
   int64_t last_id_ GUARDED_BY(mutex_) = 0;
-  // Set if a sender has waited in vain since the current backlog began.
+  // Set if a client's wait for delivery has timed out since the current backlog began.
   bool was_wait_in_vain_ GUARDED_BY(mutex_) = false;
   std::map<int64_t, Waiting> waiting_ GUARDED_BY(mutex_);  // The key is the id in the record.
 };

@@ -25,7 +25,7 @@ bool is_private(const Label& label) {
 
 size_t size_of_bytes_field(size_t size) { return 1 + protobuf::varint_size(size) + size; }
 
-// The front of a field whose content follows.
+// Appends the tag and length of a protobuf field; the caller appends the content.
 void begin_bytes_field(std::string& out, uint32_t field, size_t size) {
   protobuf::append_tag(out, field, WireType::bytes);
   protobuf::append_varint(out, size);
@@ -119,7 +119,7 @@ EncodedProfile encode_record(const ProfileBatch& batch, const ExternalLabels& ex
   } else {
     add_push(record, batch, external_labels);
   }
-  record.info.lanes = 0;  // Profiles don't wait for each other.
+  record.info.lanes = 0;  // Profiles may be sent in any order.
   record.info.counts[profiles_count] = clamp(batch.profiles.size());
   record.info.counts[bytes_count] = clamp(size);
   record.info.unpacked_bytes = clamp(size);

@@ -21,7 +21,7 @@
 namespace alloy::pyroscope::write {
 namespace {
 
-// About as long as the default number of attempts takes.
+// The time limit for retries is about as long as the default number of attempts takes.
 constexpr Duration trial_max = 5min;
 
 // Endpoints with the same external labels can share a queue, so all endpoints do.
@@ -159,7 +159,7 @@ class Write final : public ComponentWith<Arguments, Exports>,
   EndpointSet endpoint_set_;
 };
 
-// The series of a URL go when no endpoint and no request has it any more.
+// Removes a URL's metrics once no endpoint or request uses that URL any more.
 void Write::housekeep() {
   std::erase_if(metrics_, [&](const auto& each) {
     if (each.second.use_count() > 1) return false;

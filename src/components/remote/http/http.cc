@@ -65,7 +65,7 @@ class Http final : public AwaitingComponentWith<Arguments, Exports> {
   Task<> run(StopToken stop) override;
 
  private:
-  // Everything one request needs; replaced as a whole.
+  // The arguments and the HTTP client for requests, which an update replaces together.
   struct Setup {
     Arguments arguments;
     std::unique_ptr<net::HttpClient> client;
@@ -76,11 +76,11 @@ class Http final : public AwaitingComponentWith<Arguments, Exports> {
   void publish(const Setup& setup, std::string content);
 
   std::shared_ptr<const Setup> setup_;
-  StopSource updated_;  // Triggered when the setup is replaced.
+  StopSource updated_;  // Signalled when the arguments change.
 };
 
 Task<Result<>> Http::update(Arguments arguments) {
-  // import.http comes here without validate().
+  // import.http calls this function without calling validate() first.
   if (arguments.poll_frequency <= Duration::zero())
     co_return fail("poll_frequency must be greater than 0");
   const auto* identity = options().services.find<Identity>();

@@ -21,7 +21,7 @@ bool is_of_operation(std::string_view code) {
   return code == "NoSuchKey" || code == "InvalidObjectState";
 }
 
-// The words of the AWS SDK, whose support asks for both ids.
+// The error is worded as in the AWS SDK. AWS support asks for the request id and the host id.
 Error error_of(const net::Response& response) {
   std::string request_id(response.headers.get("x-amz-request-id"));
   std::string host_id(response.headers.get("x-amz-id-2"));

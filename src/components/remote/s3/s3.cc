@@ -43,7 +43,7 @@ class S3 final : public AwaitingComponentWith<Arguments, Exports> {
   Task<> run(StopToken stop) override;
 
  private:
-  // Everything one request needs; replaced as a whole.
+  // The arguments and client for a request, which are replaced together.
   struct Setup {
     Arguments arguments;
     std::unique_ptr<ObjectClient> client;
@@ -87,12 +87,12 @@ Task<Result<>> S3::update(Arguments arguments) {
 
 Task<> S3::poll(std::shared_ptr<const Setup> setup, StopToken stop) {
   auto content = co_await setup->client->get(stop);
-  // A new update has begun meanwhile.
+  // The result is outdated if the arguments were updated during the request.
   if (stop.stop_requested() || setup != setup_) co_return;
   if (!content) {
     errors_.add(1);
     report_unhealthy(content.error().message());
-    // The first update may be part of a reload that is refused. If it isn't, run() asks again.
+    // The first update may belong to a reload that is refused. Otherwise, run() fetches again.
     if (is_running_) logger().error("failed to get the object", {{"err", content.error()}});
     co_return;
   }

@@ -37,7 +37,7 @@ struct KubernetesObjectExports {
   }
 };
 
-// A kind of object that has data.
+// A kind of Kubernetes object with a `data` map.
 struct KubernetesDataKind {
   std::string_view name;    // For example, "secret".
   std::string_view plural;  // For example, "secrets".
@@ -53,7 +53,7 @@ class KubernetesObject
   Task<> run(StopToken stop) override;
 
  private:
-  // Everything one request needs; replaced as a whole.
+  // The arguments and the API client for requests, which an update replaces together.
   struct Setup {
     KubernetesObjectArguments arguments;
     std::shared_ptr<kubernetes::ApiClient> client;

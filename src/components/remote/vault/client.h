@@ -20,10 +20,10 @@ struct Answer {
   std::string request_id;
   std::string lease_id;
   bool is_renewable = false;
-  Duration lease{};                         // How long it is valid; 0 means no limit.
+  Duration lease{};                         // The lease's duration; 0 means no limit.
   std::string client_token;                 // Only set after a login.
   std::map<std::string, std::string> data;  // The members of the data that are strings.
-  std::vector<std::string> others;          // The names of members that aren't valid.
+  std::vector<std::string> others;          // The names of the members with invalid values.
   std::vector<std::string> warnings;
 };
 

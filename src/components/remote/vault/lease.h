@@ -14,7 +14,7 @@ class Lease {
  public:
   enum class Duty : unsigned char { none, renew, get_anew };
 
-  // Starts the lease. There is no answer if Vault didn't have to be asked.
+  // Starts the lease. `answer` is empty if no request to Vault was needed.
   void begin(std::optional<Answer> answer, const Clock& clock) {
     answer_ = std::move(answer);
     has_failed_ = false;
@@ -37,15 +37,15 @@ class Lease {
     has_failed_ = true;
   }
 
-  // A renewable one is renewed after two thirds of its lifetime, and replaced if that fails. Others
-  // are replaced shortly before they expire.
+  // A renewable lease is renewed after two thirds of its lifetime, and replaced if that fails.
+  // Other leases are replaced shortly before they expire.
   Duty duty(SteadyTime now) const {
     if (has_failed_) return now < retry_at_ ? Duty::none : Duty::get_anew;
     if (is_ending_) return Duty::get_anew;
     if (!is_limited() || now < retry_at_ || now < begun_ + due()) return Duty::none;
     return is_renewable() && now < begun_ + last_call() ? Duty::renew : Duty::get_anew;
   }
-  // Returns the time at which the duty has to be looked at again.
+  // Returns when to check next whether the lease must be renewed or replaced.
   std::optional<SteadyTime> next() const {
     if (has_failed_) return retry_at_;
     if (is_ending_) return begun_;

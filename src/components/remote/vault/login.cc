@@ -7,7 +7,7 @@
 namespace alloy::remote::vault {
 namespace {
 
-// Errors contain Grafana Alloy's name of the method.
+// The message names the login method as Grafana Alloy does.
 Error failed(const Error& error, std::string_view block, std::string_view method) {
   return Error(
       fmt::format("auth.{}: unable to log in to auth method: unable to log in with {} auth: {}",
@@ -21,7 +21,7 @@ std::string with_password(const Secret& password) {
 Task<Result<Answer>> approle(AppRoleAuth auth, Client* client, StopToken stop) {
   std::string secret = auth.secret.value;
   if (auth.wrapping_token) {
-    // The token that unwraps is the credential of that request.
+    // The wrapping token itself authenticates the unwrap request.
     CO_TRY(
         const auto unwrapped,
         co_await client->write(
@@ -46,7 +46,7 @@ Task<Result<Answer>> kubernetes(KubernetesAuth auth, LoginContext context, StopT
       std::move(stop));
 }
 
-// Sends what one of the clouds' logins has made.
+// Sends the login request that one of the cloud authentication methods has built.
 Task<Result<Answer>> send(Result<std::string> body, std::string mount, Client* client,
                           StopToken stop) {
   if (!body) co_return std::unexpected(std::move(body).error());

@@ -7,7 +7,7 @@
 
 namespace alloy::remote::vault {
 
-// The environment of a login.
+// The services that a login uses.
 struct LoginContext {
   Client* client = nullptr;
   Executor* executor = nullptr;
@@ -24,7 +24,7 @@ Task<Result<std::string>> aws_login(AwsAuth auth, LoginContext context, StopToke
 Task<Result<std::string>> azure_login(AzureAuth auth, LoginContext context, StopToken stop);
 Task<Result<std::string>> gcp_login(GcpAuth auth, LoginContext context, StopToken stop);
 
-// An object with these members, in this order.
+// Returns a JSON object with these members, in this order.
 std::string json_object(const std::vector<std::pair<std::string, std::string>>& members);
 
 }  // namespace alloy::remote::vault

@@ -34,7 +34,7 @@ class Vault final : public AwaitingComponentWith<Arguments, Exports> {
     std::string path;
     std::unique_ptr<Client> client;
     Backoff login_pauses{1min, 30min};
-    SteadyTime login_at{};  // No 403 leads to a login before this time.
+    SteadyTime login_at{};  // Before this time, a 403 response doesn't trigger a new login.
   };
   struct Kept {
     Lease lease;
@@ -86,7 +86,7 @@ Vault::Vault(Options options) : AwaitingComponentWith(std::move(options)) {
                        "Total number of times this component renewed its secret lease");
 }
 
-// The first time everything has to succeed; later, a failure only shows in the health.
+// The first update must succeed completely; later failures only show in the component's health.
 Task<Result<>> Vault::update(Arguments arguments) {
   auto setup = std::make_shared<Setup>();
   CO_TRY(setup->client, Client::create(arguments, options().executor, clock()));
@@ -204,7 +204,7 @@ Task<> Vault::run(StopToken stop) {
     if (stop.stop_requested()) co_return;
     report();
     if (setup != setup_) continue;
-    // An update ends the pause.
+    // An update of the arguments ends the sleep early.
     StopSource pause;
     const std::stop_callback on_stop(stop, [&] { pause.request_stop(); });
     const std::stop_callback on_update(updated_.get_token(), [&] { pause.request_stop(); });

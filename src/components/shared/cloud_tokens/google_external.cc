@@ -183,7 +183,7 @@ Task<Result<std::string>> ask_program(Pointer cloud_context, Account account, St
   co_return read_program_answer(output, now);
 }
 
-// Returns the token of the other issuer.
+// Returns the external identity provider's token, which is then exchanged for Google's.
 Task<Result<std::string>> find_subject_token(Pointer cloud_context, Account account,
                                              StopToken stop) {
   CO_TRY(const auto document, JsonDocument::parse(account.source));

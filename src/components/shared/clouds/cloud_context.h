@@ -16,7 +16,7 @@ namespace alloy::clouds {
 
 // The destination of a request.
 enum class Whom : unsigned char {
-  internet,  // Uses the proxy, if there is one.
+  internet,  // A remote service, reached through the proxy if there is one.
   // A service of this machine. It is never asked through a proxy, because the response would
   // describe the proxy's machine.
   machine,

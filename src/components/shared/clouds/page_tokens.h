@@ -1,4 +1,4 @@
-// Ends a list whose pages never end, as behind a proxy that drops the parameter for the next page.
+// Detects endless pagination, as behind a proxy that drops the next page's token.
 #pragma once
 
 #include <functional>

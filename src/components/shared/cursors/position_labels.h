@@ -8,7 +8,7 @@
 
 namespace alloy {
 
-// Returns nothing if LabelSet::describe() can't have written them.
+// Parses the labels in a position's key. Returns nothing unless LabelSet::describe() wrote them.
 std::optional<LabelSet> labels_of_position(const PositionKey& key);
 
 }  // namespace alloy

@@ -114,7 +114,7 @@ std::set<std::string> PositionsOwner::find_relatives() const {
   return folders;
 }
 
-// Components that stopped earlier come first, so that a log with several readers loses nothing.
+// Returns the folders in the order their components stopped, so a shared log loses no lines.
 std::vector<std::string> PositionsOwner::find_former_folders(const File& file) const {
   std::multimap<int64_t, std::string> by_age;
   for (const std::string& folder : find_relatives()) {

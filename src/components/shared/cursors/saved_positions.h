@@ -23,20 +23,21 @@ class PositionsOwner {
  public:
   explicit PositionsOwner(const Options& component);
 
-  // Says what an entry means, for a source that reads many logs. It inherits the positions of all
-  // logs, also of those that it never reads, so a later heir has to tell which ones are current.
+  // Describes an entry of a source that reads many logs. Such a source inherits all positions, also
+  // of logs that it never reads, so its successor has to tell which ones are current.
   struct Entry {
-    std::string_view log;       // The log's name, equal in all files; a view into the key.
-    bool says_is_read = false;  // If false, the value begins with a rising number.
+    std::string_view log;  // The log's name, the same in all position files; points into the key.
+    bool says_is_read = false;  // If false, the stored value begins with a growing position.
   };
   struct File {
     PositionsFile* positions;
     std::string name = "positions.yml";
-    // If it is set, only these positions are taken, and only from components that have one.
+    // If set, only these positions are inherited, and only from components that have one of them.
     std::optional<std::set<PositionKey>> wanted = std::nullopt;
     Entry (*explain)(const PositionKey& key) = nullptr;
   };
-  // A source calls this before it reads, with positions.yml last. Returns whether it took any.
+  // Takes over other components' positions, and returns whether there were any. A source calls it
+  // before it reads, with positions.yml last in `files`.
   Task<bool> inherit(std::vector<File> files, StopToken stop);
   Task<bool> inherit(PositionsFile& positions, StopToken stop) {
     return inherit(std::vector{File{&positions}}, std::move(stop));

@@ -99,7 +99,7 @@ class Metrics {
     uint32_t size = 0;
   };
   struct Line {
-    Part series;  // The name and the labels.
+    Part series;  // The text of the metric's name and labels.
     double value = 0;
     int64_t time = 0;      // Zero means that the sample has no timestamp of its own.
     uint32_t next = none;  // The next line of the same family.

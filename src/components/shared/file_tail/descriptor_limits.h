@@ -13,9 +13,9 @@ inline constexpr std::string_view lack_of_descriptors =
 
 // The kernel assigns the lowest free descriptor, so a descriptor's number shows how many are left.
 struct DescriptorLimits {
-  int64_t kept = 0;     // A file with a descriptor from here on is closed once it is fully read.
+  int64_t kept = 0;     // Files with this or a higher descriptor are closed when fully read.
   int64_t opened = 0;   // Higher descriptors are left for connections, queues and searches.
-  size_t free_min = 0;  // A log is only begun while this many are free, since that needs a search.
+  size_t free_min = 0;  // Starting a log needs a search, and so this many free descriptors.
 };
 
 DescriptorLimits descriptor_limits();

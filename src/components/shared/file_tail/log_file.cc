@@ -89,8 +89,8 @@ Result<> LogFile::open(FoundFile found, const ReadSettings& settings) {
     position_ = scanned_ = begin;
     mark_.set_offset(begin);
   }
-  // If nothing has been read, the first lines will determine the file's beginning. Zeros that were
-  // skipped say nothing.
+  // If nothing has been read yet, the file's fingerprint comes from its first lines later. Skipped
+  // zero bytes don't identify a file.
   const bool has_text =
       compression_ == Compression::none && size_of_text(file_.get(), position_) > 0;
   if (head_.empty() && (has_text || compression_ != Compression::none))

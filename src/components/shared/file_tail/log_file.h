@@ -42,7 +42,7 @@ struct CrashWatch {
 struct ReadSettings {
   std::string encoding;
   Compression compression = Compression::none;
-  Duration initial_delay = Duration::zero();  // The delay applies to compressed files.
+  Duration initial_delay = Duration::zero();  // Only applies to compressed files.
   // Binary files are passed on in pieces of up to this size. 0 means that files are read as lines.
   size_t piece_bytes = 0;
   bool reads_earlier = false;  // The receiver uses FilePlace::read_earlier.
@@ -54,7 +54,7 @@ struct ReadEnvironment {
   outgoing::SourceRoute& route;
   Clock& clock;
   Logger logger;
-  FileEvents* events = nullptr;  // If it is null, files are polled.
+  FileEvents* events = nullptr;  // If null, files are polled.
   std::shared_ptr<ReadMarks> marks;
   CrashWatch crashes = {};
   SerialMutex* huge_batch_turn = nullptr;  // The FileTable owns this mutex; it may be null.
@@ -78,7 +78,7 @@ struct ReadBuffers {
   };
   std::vector<LineEnd> ends;
   LogBatchBuilder batch;
-  outgoing::LineOwner owner;  // The owner of the lines that are read in this turn.
+  outgoing::LineOwner owner;  // The owner of the lines that are being read.
 };
 
 // The counters that a target's files share.
@@ -121,8 +121,8 @@ class LogFile {
   // The result of checking whether the open file is still the one that was read.
   enum class Check : unsigned char { same, other };
   Check check();
-  // Lifts the limit that check() sets, for a file that has left its path and isn't checked any
-  // more.
+  // Lifts the read limit that check() sets, for a file that has left its path and is no longer
+  // checked.
   void forget_check() { checked_.reset(); }
   // Makes new text wait for the next check(), since the file may have been rewritten meanwhile.
   void revoke_check() { checked_ = Checked{.modified_ns = -1}; }
@@ -139,7 +139,7 @@ class LogFile {
   // Tells whether the file, in its current state, still contains everything that was read. This is
   // unknown if nothing was read: the file may have been copied and truncated.
   bool is_whole(const FileInfo& now) const;
-  // Returns the size of the unread part that existed before the last change.
+  // Returns how many bytes were still unread when the file's content was found to be replaced.
   int64_t unread_before() const { return unread_before_; }
   // Tells whether nothing has been read, so that the content can't identify the file.
   bool is_untouched() const { return head_.empty(); }
@@ -245,7 +245,7 @@ class LogFile {
     int64_t changed_ns = 0;
   };
 
-  // The last text of a copy, whose line ends in the next file. Both files share it.
+  // The unfinished last line of a rotated copy, which ends in the next file. Both files share it.
   struct CutLine {
     std::string text;
     Range range;
@@ -326,9 +326,9 @@ class LogFile {
   size_t real_path_hash_ = 0;
   int64_t modified_ns_ = 0;
   bool is_fresh_ = false;     // The mtime is so recent that another write may not change it.
-  bool is_doubtful_ = false;  // Set if the last data that was read didn't match.
+  bool is_doubtful_ = false;  // The last data read didn't match the known content.
   std::optional<Checked> checked_;
-  std::optional<SteadyTime> other_since_;  // The content has differed since this time.
+  std::optional<SteadyTime> other_since_;  // Since when the file differs from what was read.
   int64_t unread_before_ = 0;
   SteadyTime grown_at_;
   int64_t changed_ns_ = 0;
@@ -337,9 +337,9 @@ class LogFile {
   std::shared_ptr<CutLine> cut_first_;
   std::shared_ptr<CutLine> cut_last_;
   std::optional<Refused> refused_;
-  std::optional<SteadyTime> missed_since_;  // Retries haven't found their lines since this time.
+  std::optional<SteadyTime> missed_since_;  // Since when retries have failed to find their lines.
   std::optional<int64_t> zeros_at_;         // The last read has met a run of zeros here.
-  int64_t padded_until_ = 0;                // Unread zeros before this offset lie within a line.
+  int64_t padded_until_ = 0;  // Unread zero bytes before this offset are part of a line.
   std::optional<Gap> gap_;
   std::optional<ZeroSearch> searched_zeros_;
   int64_t watched_until_ = 0;

@@ -40,7 +40,7 @@ LogFile::Check LogFile::check() {
     is_same = is_same && size_ >= position_ && !has_other_middle();
     if (is_same) {
       other_since_.reset();
-      // The time isn't stored for an unread file, which may have lost earlier content.
+      // The modification time isn't stored for an unread file, which may have lost earlier content.
       if (!is_untouched()) mark_.set_modified_ns(modified_ns_);
     } else if (!other_since_) {
       other_since_ = environment_.clock.steady();
@@ -70,13 +70,13 @@ void LogFile::note_whole_text(int64_t end) {
   for (int64_t at = int64_t{2048} << samples_.size(); at <= std::min(end, header_bytes_max);
        at *= 2)
     samples_.push_back(Print::of_file(file_.get(), at));
-  // An unpacked file lacks the text that had been read before.
+  // A decompressed file lacks the text read earlier, so it gets no whole-text fingerprint.
   const WholeText whole = is_unpacked_ ? WholeText() : whole_.grown(file_.get(), end);
   if (std::exchange(whole_, whole).bits != whole.bits)
     environment_.marks->set_whole_text(mark_, whole);
 }
 
-// The next run of a job may begin with the same banner, and must not wait once its text differs.
+// A rerun job may log the same banner, so waiting for the old text ends at the first difference.
 bool LogFile::may_regain_text() const {
   const auto agrees = [&](const Print& sample) { return sample.agrees(file_.get()); };
   return size_ == 0 || (head_.matches(file_.get()) && std::ranges::all_of(samples_, agrees));
@@ -101,10 +101,10 @@ void LogFile::look_before_search() {
   if (compression_ != Compression::none) return;
   Print end;
   if (position_ < size_ && may_be_in_header()) {
-    // The bound keeps this cheap for a large file that was allocated ahead.
+    // Limiting the range keeps the fingerprint cheap for a large preallocated file.
     const int64_t bound = std::min(size_, position_ + header_bytes_max);
     end = Print::of_file(file_.get(), size_of_text(file_.get(), bound));
-    look();  // The search goes up to this time, which must not be older than the fingerprint.
+    look();  // Rereads the mtime: it bounds the search, and must not predate the fingerprint.
   }
   checked_ = Checked{modified_ns_, end};
 }
@@ -119,8 +119,8 @@ bool LogFile::has_checked_end() const {
   return end.end() > position_ && Print::of_file(file_.get(), end.end()) == end;
 }
 
-// Returns the part of the text just read that the file had before the search. The rest may belong
-// to a later generation with the same header, so it waits for the next search.
+// Returns the part of the text just read that the file had before the last rotation check. The rest
+// may be new content with the same header, so it waits for the next check.
 std::string_view LogFile::checked_part(std::string_view text) {
   if (!may_be_in_header() || !is_modified_since_check()) return text;
   const size_t size = has_checked_end() ? static_cast<size_t>(checked_->end.end() - position_) : 0;

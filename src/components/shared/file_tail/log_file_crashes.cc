@@ -22,7 +22,7 @@ namespace {
 // Crashes are noted per region of this size. A batch's lines begin in at most two adjacent regions.
 constexpr int64_t region_bytes = int64_t{256} << 10;
 constexpr size_t example_bytes_max = 2 << 10;
-// The weight of a line's crash note once the line has been passed on, and a stage may hold it.
+// How much a crash counts against a line that has been passed on, and that a stage may still hold.
 constexpr uint64_t held_line_weight = 2;
 
 std::shared_ptr<CrashNote> note_of(const CrashWatch& watch, Inode file, int64_t place,
@@ -48,7 +48,7 @@ void LogFile::watch_present_lines() {
   watched_until_ = compression_ == Compression::none ? size_ : std::numeric_limits<int64_t>::max();
 }
 
-// Returns whether the line at the position has to be handed on alone.
+// Returns whether the line at the position may have caused a crash, and so must be sent alone.
 bool LogFile::find_suspect_region() {
   suspect_region_.reset();
   if (position_ >= watched_until_) return false;

@@ -1,6 +1,6 @@
-// This part of LogFile joins a line that a rotation by copying and truncating has cut in two. That
-// is the rule for a writer with a buffer. The copy's position stays before the line until the next
-// file has delivered it, so the next run joins it again after a kill.
+// This part of LogFile rejoins a line that a copytruncate rotation has cut in two, which is usual
+// with buffered writers. The copy's position stays before the line until the next file has
+// delivered it, so the line is joined again after a kill.
 #include <algorithm>
 
 #include "components/shared/file_tail/decoding/zero_runs.h"
@@ -33,7 +33,7 @@ LogFile::Joining LogFile::join_rest_to(LogFile& next, ReadBuffers& buffers) {
   const Range range{position_, scanned_};
   std::string text(static_cast<size_t>(range.end - range.begin), '\0');
   if (read_text(range.begin, text).value_or(0) != text.size()) return Joining::none;
-  // The true end may have been truncated away, or the next run of a job has begun the log anew.
+  // The line's real end may have been truncated away, or a rerun job has begun the log anew.
   const std::string_view start = end.substr(0, line_start_bytes);
   const bool is_new_line = start.size() == line_start_bytes &&
                            (text.starts_with(start) || Head::of(start).matches(descriptor()));
@@ -44,7 +44,7 @@ LogFile::Joining LogFile::join_rest_to(LogFile& next, ReadBuffers& buffers) {
 
 void LogFile::take_cut_line() {
   if (std::exchange(cut_first_->is_passed_on, true)) return;
-  // The delivery is dropped at once, so the range counts as acknowledged.
+  // The acknowledgement object is released at once, so the range counts as delivered.
   ledger_->when_committed(*cut_first_->continued_at + 1,
                           [line = cut_first_] { line->ledger->begin(line->range); });
 }

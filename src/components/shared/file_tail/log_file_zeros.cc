@@ -96,7 +96,7 @@ LogFile::Progress LogFile::pass_zeros(ReadBuffers& buffers, const Series& labels
     padded_until_ = **end;
     return Progress::more;
   }
-  // The text before the zeros will get no newline any more.
+  // The unfinished line before the run of zero bytes will never get its newline.
   if (position_ < begin) return read_rest(buffers, labels, counters);
   counters.zero_bytes += static_cast<uint64_t>(**end - position_);
   skip_to(**end);

@@ -26,7 +26,7 @@ class OpenFiles {
   void add(ReadMark mark, std::weak_ptr<Tail> tail);
   void set_open(ReadMark mark, bool is_open);
   void remove(ReadMark mark);
-  // Tells whether a target still works on the file of the mark.
+  // Tells whether a target is still reading the file that `mark` describes.
   bool has(ReadMark mark);
   // Returns a target other than `tail` that reads the file with the same labels, or null.
   std::shared_ptr<Tail> find_other(const FoundFile& found, const Tail& tail);
@@ -54,7 +54,7 @@ class OpenFiles {
   SerialMutex taking_;
   SerialMutex taking_archive_;
   Mutex mutex_;
-  Readers readers_ GUARDED_BY(mutex_);  // The key is the inode.
+  Readers readers_ GUARDED_BY(mutex_);  // The files' readers, keyed by inode.
 };
 
 }  // namespace alloy::file_tail

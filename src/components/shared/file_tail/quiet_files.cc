@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view quiet_marks_name = "/quiet_marks";
 
-// Describes a text for its mark, so that no file is read while the marks are locked.
+// Fingerprints a file's content in advance, so that no file is read while ReadMarks is locked.
 struct OldText {
   OldText(const FoundFile& file, int64_t size)
       : info(file.info),
@@ -58,8 +58,8 @@ std::optional<ReadMark> add_old_text(ReadMarks& marks, const std::string& path, 
   return mark ? std::optional(*mark) : std::nullopt;
 }
 
-// Lines that came after the mark aren't old, even if the log has become quiet again during a stop.
-// So the mark stays until a target has gone on from it.
+// Lines written after the saved position aren't old, even if the log went quiet again while the
+// program was stopped. So the position stays valid until a target has resumed from it.
 bool stays_valid(ReadMark mark, const FoundFile& log) {
   const bool is_same = is_same_file(log, mark.identity());
   if (is_same && log.info.modified_ns == mark.modified_ns()) return true;
@@ -85,7 +85,7 @@ void QuietFiles::note(const std::string& path, int64_t size) {
     if (ReadMark last = known.back(); last.handed_on_ns() != 0) last.set_handed_on_ns(0);
   } else if (!enter(path, size)) {
     lock.lock();
-    seen_[key].size = -1;  // The next search tries again.
+    seen_[key].size = -1;  // An impossible size makes the next file search try again.
   }
 }
 
@@ -110,7 +110,8 @@ bool QuietFiles::enter(const std::string& path, int64_t size) {
     marks_ = *std::move(created);
   }
   for (const ReadMark mark : marks_->find_path(path)) marks_->free(mark);
-  // The log's mark is added first, so that a kill never leaves only those of its rotated files.
+  // The log's position is stored first, so that a kill never leaves only those of its rotated
+  // files.
   auto mark = add_old_text(*marks_, path, text, offset, begun);
   if (!mark) return false;
   mark->set_modified_ns(size < log->info.size ? std::min(begun, log->info.modified_ns)
@@ -129,7 +130,7 @@ ReadMarks* QuietFiles::open() {
   if (std::exchange(is_looked_for_, true) || folder_.empty() || !inspect(path)) return marks_.get();
   if (auto opened = ReadMarks::open(path)) marks_ = *std::move(opened);
   if (marks_ == nullptr) return nullptr;
-  // Stored marks count as just seen, since this run's components may replace those of the last run.
+  // Stored offsets count as just seen, as new components may replace those of the last process.
   swept_ns_ = file_time_now();
   for (const uint64_t key : marks_->keys()) {
     const std::vector<ReadMark> marks = marks_->find_key(key);
@@ -158,7 +159,7 @@ bool QuietFiles::hand_on(const PositionKey& key, ReadMarks& heir, const Filter& 
   lock.lock();
   marks = marks_of(path_key, heir);
   if (marks.empty() || (is_taken && !heir.copy(*marks_, marks, key))) return false;
-  // The marks stay for the other targets of the same search.
+  // The read records are kept for the other targets of the same file search.
   marks.back().set_handed_on_ns(file_time_now());
   seen_[path_key].size = -1;
   lock.unlock();
@@ -192,7 +193,7 @@ void QuietFiles::import(const std::string& folder) {
     imported_.try_emplace(key, size, bits);
 }
 
-// An imported entry only has the hash of a path, so its marks are made when the path is met.
+// An imported entry only has a path's hash, so its read position is made once the path is found.
 void QuietFiles::enter_imported(const std::string& path) {
   MutexLock lock(mutex_);
   const auto entry = imported_.extract(ReadMarks::key_of(path));
@@ -202,7 +203,7 @@ void QuietFiles::enter_imported(const std::string& path) {
   const Print end = entry.mapped();
   const auto log = open_found(path);
   const bool is_intact = log && end.end() <= log->info.size && end.agrees(log->bytes());
-  // A search may have come before the import, and has then taken later lines for old ones.
+  // A file search before this import may have mistaken newer lines for old ones.
   if (known.empty() || (is_intact && end.end() < known.back().print().end()))
     enter(path, is_intact ? end.end() : 0);
 }
@@ -215,7 +216,7 @@ void QuietFiles::tidy() {
   if (imported_.empty())
     for (const std::string& path : std::exchange(imported_files_, {})) ::unlink(path.c_str());
   if (open() == nullptr) return;
-  (void)marks_->keep_file();  // The marks go on working in memory, and the next call tries again.
+  (void)marks_->keep_file();  // On failure, positions stay in memory until the next try.
   if (!is_due) return;
   // Entries expire by the time of the last sweep, so that a long pause of the process removes none.
   const int64_t outdated = std::exchange(swept_ns_, file_time_now());

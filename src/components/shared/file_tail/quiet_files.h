@@ -25,10 +25,10 @@ class QuietFiles {
   // Marks the first `size` bytes of the log, and its rotated files, as old text.
   void note(const std::string& path, int64_t size);
 
-  // Tells whether a target may go on from the mark.
+  // Tells whether a target may resume reading from this stored position.
   using Filter = std::function<bool(ReadMark mark)>;
-  // Copies the log's marks to its target, unless no search has left it out since the first start
-  // of the target's component. Returns whether there are copies; see ReadMarks::copy().
+  // Copies the log's read records to its target, if a search has skipped the log since the
+  // component first started. Returns whether there are copies; see ReadMarks::copy().
   bool hand_on(const PositionKey& key, ReadMarks& heir, const Filter& is_wanted);
   // Returns the marks that may describe the file: those of its inode, and those of the logs that
   // its name may have been rotated from.

@@ -17,7 +17,7 @@ int64_t folder_time(const std::string& folder) {
   return info ? info->changed_ns : 0;
 }
 
-// For a folder that doesn't exist, the nearest one above it decides.
+// Tells whether a folder is on a network mount. A missing one is judged by its nearest ancestor.
 bool is_on_network(std::string folder) {
   while (true) {
     if (const auto file = open_file(folder + ".")) return is_remote(file->get());

@@ -88,7 +88,7 @@ bool has_other_reader(const Turn& turn, ReadMark quiet) {
 int64_t published_position(const PositionsFile& positions, const PositionKey& key) {
   const auto text = positions.get(key);
   if (!text) return ReadMark::unpublished;
-  // An invalid position becomes a value that no mark agrees with.
+  // An invalid position becomes a value that matches no file's stored read offset.
   return parse_position(*text).value_or(std::numeric_limits<int64_t>::min());
 }
 
@@ -103,7 +103,7 @@ int64_t stored_position(const Turn& turn) {
 bool may_have_unread_archive(std::span<const ReadMark> marks) {
   return std::ranges::any_of(marks, [&](ReadMark archive) {
     if (archive.is_finished() || archive.is_archive_delivered()) return false;
-    // Earlier releases only left the mark that FileChain::mark_text() makes for a long text.
+    // Earlier releases only stored the record that FileChain::mark_text() makes for long content.
     return std::ranges::none_of(marks, [&](ReadMark text) {
       return text.is_only_known() && text.inode() == archive.inode() &&
              text.print().end() <= archive.offset();
@@ -146,15 +146,15 @@ std::vector<ReadMark> find_quiet_marks(const Turn& turn, const FoundFile& found)
   std::vector<ReadMark> marks = turn.environment.quiet->find(found, turn.marks());
   std::erase_if(marks, [&](ReadMark quiet) {
     if (skips_old_text(turn, quiet)) return false;
-    // A copy passes the age limit only because of its new mtime. If an old file passes, there is no
-    // limit.
+    // A copy passes the age filter only because of its new mtime. If an old file passes, no filter
+    // is set.
     return !is_other_file(found.info, quiet.identity()) ||
            found.info.modified_ns < std::max(quiet.modified_ns(), quiet.begun_ns());
   });
   return marks;
 }
 
-// An old log that is restored is a new file, but keeps the time of its text.
+// A restored old log has a new birth time but keeps its mtime, so the earlier one counts.
 bool is_young(const FileInfo& file, ReadMarks& marks) {
   return file.is_birth_known && std::min(file.born_ns, file.modified_ns) > marks.new_since_ns();
 }

@@ -31,7 +31,7 @@ constexpr Duration rest_timeout = 1s;
 constexpr Duration deleted_timeout = 1s;
 constexpr Duration rotated_timeout = 60s;
 constexpr Duration rotated_timeout_short = 5s;
-constexpr size_t rotated_many = 8;  // With more files than this, the short timeout applies.
+constexpr size_t rotated_many = 8;  // With more rotated files, the short timeout applies.
 // A copy of a replaced file may contain more, so it is searched for during this time.
 constexpr Duration continuation_timeout = 10s;
 
@@ -39,7 +39,7 @@ constexpr Duration continuation_timeout = 10s;
 constexpr Duration cut_line_timeout = 5min;
 
 constexpr Duration closed_interval = 1s;
-// Stages let go of the lines of a source that has ended within this time.
+// Within this time, processing stages release the buffered lines of a source that has ended.
 constexpr Duration held_lines_timeout = 3s;
 
 // Tells whether reading has stopped before the end, for a reason that will pass.
@@ -64,7 +64,7 @@ Tail::Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef
 void Tail::load() { had_marks_ = files_.load() || stored_position(turn_) > 0; }
 
 Tail::Next Tail::work(ReadBuffers& buffers) {
-  // The owner is fetched before the labels, so that this turn's lines keep the matching tenant.
+  // Fetch the route before the labels, so that the lines read now go to the matching tenant.
   buffers.owner = route().owner();
   const bool is_paused = buffers.owner == nullptr;
   if (route().is_cut_off()) turn_.environment.leave_rest(*this);
@@ -110,8 +110,8 @@ Tail::Next Tail::work(ReadBuffers& buffers) {
   return give_way() ? Next{.after = closed_interval} : next(has_more);
 }
 
-// Stages still pass on the lines that they hold of a target that is cut off from its destination.
-// The marks have to learn of that, or the file's next reader would repeat them.
+// Stages still pass on the lines that they hold of a target that has lost its destination. The read
+// positions must record that, or the file's next reader would repeat the lines.
 bool Tail::awaits_held_lines() {
   if (!is_open_ || !route().is_cut_off()) return false;
   if (!cut_off_at_) {
@@ -143,10 +143,10 @@ void Tail::begin_turn() {
   files_.move_to(turn_.key);
 }
 
-// Does the same as read_files(), but only in the target's turn to unpack.
+// Like read_files(), but only when it is this target's turn to decompress an archive.
 bool Tail::read_archives(ReadBuffers& buffers) {
   UnpackingTurns& turns = *turn_.environment.unpacking;
-  // A removed target that has nothing more to read ends without a turn.
+  // A removed target that has nothing more to read ends without queueing for decompression.
   if (is_retired() && !files_.empty() && files_.last().is_open() && is_current(files_.last()))
     limit_last_read(files_.last());
   bool needs_turn = false;
@@ -271,7 +271,7 @@ void Tail::announce_pause() {
   }
 }
 
-// Returns whether the file was read to its end. Otherwise, its turn was over or data was refused.
+// Returns whether the file was read to its end, rather than stopped by `budget` or refused data.
 bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
   const bool is_plain = !turn_.is_compressed();
   // An earlier run may have read the file with decompression.
@@ -311,7 +311,7 @@ bool Tail::read_file(LogFile& file, ReadBuffers& buffers, int& budget) {
   }
 }
 
-// A writer doesn't notice a truncation, so the last line of a copy ends in the next file.
+// With copytruncate, a line can be split: it begins in the copy and ends in the next file.
 LogFile::Joining Tail::join_cut_line(LogFile& file, LogFile* successor, ReadBuffers& buffers) {
   using enum LogFile::Joining;
   if (file.settle_joined_rest()) return joined;
@@ -455,7 +455,7 @@ Duration Tail::next_pause() {
     is_polled |= files_[i].is_open() && (!files_[i].is_watched() || files_[i].awaits_text());
   }
   set_notified(has_open && !is_polled);
-  // If the file returns, a notification follows.
+  // If the missing file reappears, a file notification arrives.
   if (is_lingering() && turn_.is_missing && !has_open) return lingers_until() - now;
   const TailSettings& settings = *turn_.settings;
   const LogFile* last = files_.empty() ? nullptr : &files_.last();

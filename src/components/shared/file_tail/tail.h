@@ -19,11 +19,11 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   Tail(const TailEnvironment& environment, const PositionKey& key, SeriesRef labels,
        const std::shared_ptr<const TailSettings>& settings);
 
-  // load() takes the marks of earlier runs, and open() finds and opens the files. The steps are
+  // load() restores the saved read state, and open() finds and opens the files. The steps are
   // separate, so that no target begins a file that another one has to finish.
   void load();
   void open();
-  // A target that had to wait for memory skips at most the bytes that its file had before the wait.
+  // If a target had to wait for memory, it skips at most the bytes that the file had before that.
   void set_first_seen(const FileInfo& file) { path_.set_first_seen(file); }
   // Tells whether load() has found marks or a position.
   bool had_marks() const { return had_marks_; }
@@ -36,8 +36,8 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   };
   // Reads a limited amount of the available data. It blocks, and must not be called concurrently.
   Next work(ReadBuffers& buffers);
-  // Tells the stages, after the last work(), whether the next run may find the rest of the lines
-  // that they hold. The call blocks.
+  // After the last work(), tells the processing stages whether the rest of their buffered lines may
+  // be found after a restart. The call blocks.
   void announce_pause();
   // Logs and returns the bytes of a deleted log that are lost if reading stops now. The call
   // blocks.
@@ -82,11 +82,11 @@ class Tail final : public TargetState, public std::enable_shared_from_this<Tail>
   FileChain files_;
   PathFollower path_;
   SeriesRef series_;  // This copy keeps the labels unchanged while lines are passed on.
-  Inode wanted_;      // The file that another target waits for in this turn.
+  Inode wanted_;      // The file that another target currently waits for.
   const SteadyTime begin_at_;
   std::optional<FileInfo> closed_;  // The file's state when it was closed to free its descriptor.
   std::optional<FileEvents::Watch> closed_watch_;
-  std::optional<FileInfo> unopened_;  // This file waits for a descriptor, and has no mark yet.
+  std::optional<FileInfo> unopened_;  // The file awaits a descriptor and has no position.
   std::optional<SteadyTime> cut_off_at_;
   bool had_marks_ = false;
   bool has_read_ = false;

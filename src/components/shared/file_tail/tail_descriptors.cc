@@ -54,8 +54,8 @@ void Tail::watch_unopened(Opening opening) {
                        {{"path", turn_.key.path}, {"bytes", waited->size}});
 }
 
-// Closes a newly opened file that took one of the reserved descriptors. Its mark lets us find the
-// file, or report it missing, if it is rotated before its turn.
+// Closes a newly opened file that took one of the reserved descriptors. Its stored identity lets us
+// find the file, or report it missing, if it is rotated before it is read.
 bool Tail::close_unread() {
   if (files_.size() != 1 || files_.last().descriptor() < descriptor_limits().opened) return false;
   files_.last().learn_beginning();

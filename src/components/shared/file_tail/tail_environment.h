@@ -72,7 +72,7 @@ struct TailEnvironment {
   std::function<bool()> is_stopped = [] { return false; };
   const FileTable* table = nullptr;
   QuietFiles* quiet = nullptr;
-  // Gives up a removed target whose destination has been replaced.
+  // Abandons the unread rest of a removed target whose destination has been replaced.
   std::function<void(Tail&)> leave_rest = [](Tail&) {};
   std::shared_ptr<UnpackingTurns> unpacking = std::make_shared<UnpackingTurns>();
 };

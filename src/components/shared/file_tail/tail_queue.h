@@ -17,8 +17,8 @@ namespace alloy::file_tail {
 
 class TailQueue {
  public:
-  // `on_over` is called with each target that is done for good, on any thread. Files on mounts that
-  // don't answer get no turns.
+  // `on_over` is called with each target that has ended for good, on any thread. Files on
+  // unresponsive mounts aren't read.
   TailQueue(Executor& executor, Clock& clock, MountWatch& mounts,
             std::function<void(const std::shared_ptr<Tail>&)> on_over);
 

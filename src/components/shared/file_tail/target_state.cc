@@ -95,7 +95,7 @@ void TargetState::linger_on() {
 bool TargetState::revive() {
   const MutexLock lock(mutex_);
   const auto there = inspect(key_.path);
-  // The birth time is checked too, since a new file may reuse the inode and be begun already.
+  // The birth time is checked too, since a new file may reuse the inode and already be being read.
   const bool is_own_file =
       is_lingering() && there && there->inode == vanished_ && there->born_ns <= vanished_begun_ns_;
   if (is_own_file) is_retired_ = begins_anew_ = true;

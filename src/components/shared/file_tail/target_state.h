@@ -27,7 +27,7 @@ class TargetState {
   // Removes the target. Rotated or deleted files are still read to their end. The file under the
   // path is read up to the size in `at_path`, if that is given.
   void retire(const std::optional<FileInfo>& at_path = std::nullopt);
-  // Ends the target at its next work(), and leaves the unread data to the next owner of its marks.
+  // Ends the target at its next work(), and leaves unread data to whoever takes over its positions.
   void give_up() { is_retired_ = is_given_up_ = true; }
   // Returns the file's size at retire(), or -1 if it wasn't the file under the path then.
   int64_t size_at_retirement(Inode inode) const;
@@ -59,13 +59,13 @@ class TargetState {
   bool is_notified() const { return is_notified_; }
   // Tells whether files that have left the path are still read.
   bool has_earlier_files() const { return has_earlier_files_; }
-  // Tells whether there has been a file yet.
+  // Tells whether the target's path has had a file yet.
   bool has_begun() const { return has_begun_; }
   int64_t position() const { return position_; }
   int64_t size() const { return size_; }
   // Returns why the file under the path can't be read, or an empty text.
   std::string problem() const;
-  // See Folder::proven_name().
+  // Returns a name that this log is known to get when rotated; see Folder::proven_name().
   std::string proven_name() const;
   // The number of bytes from the beginning of a file that are durable elsewhere; for a compressed
   // file, all or none.
@@ -77,8 +77,8 @@ class TargetState {
   Durable durable() const;
   // Tells whether the file is the one under the target's path. Blocks.
   bool is_at_path(Inode inode) const;
-  // Each check of the path gets a number. After a complete check, the target has marks for all
-  // files that had been rotated when the check began.
+  // Each check of the path gets a number. After a complete check, the target knows all files that
+  // had been rotated when the check began.
   uint64_t last_look() const { return last_look_; }
   uint64_t last_complete_look() const { return last_complete_look_; }
 
@@ -96,7 +96,7 @@ class TargetState {
   void show(const LogFile* last, bool is_gone, bool is_compressed);
   void set_problem(std::string problem);
   void set_proven_name(std::string_view name);
-  // The mark of the last file.
+  // Returns the stored read position of the target's newest file.
   std::optional<ReadMark> current() const;
   void set_current(ReadMark mark);
   // forget() stops writing the position to positions.yml, and can also remove it there.
@@ -130,7 +130,7 @@ class TargetState {
   std::shared_ptr<const TailSettings> settings_ GUARDED_BY(mutex_);
   std::optional<ReadMark> current_ GUARDED_BY(mutex_);
   std::shared_ptr<DeliveryLedger> current_ledger_ GUARDED_BY(mutex_);
-  Inode vanished_ GUARDED_BY(mutex_);  // The last file at the time when it disappeared.
+  Inode vanished_ GUARDED_BY(mutex_);  // The newest file's inode when it disappeared.
   int64_t vanished_begun_ns_ GUARDED_BY(mutex_) = 0;
   Durable at_retirement_ GUARDED_BY(mutex_);
   Inode asked_for_ GUARDED_BY(mutex_);

@@ -106,7 +106,7 @@ bool TailedTargets::reconcile(const FileSearch& search) {
   const bool is_same_search = std::exchange(previous_, &search) == &search;
   if (found && is_same_search && any_is_back(paths_besides(*found)))
     found = find_wanted(search, hanging);
-  if (!found) return false;  // Files that are already being read continue.
+  if (!found) return false;  // If the search fails, the files being read are kept.
   Labels wanted = *std::move(found);
   const bool has_links = leave_out_second_names(wanted, hanging);
   std::vector<PositionKey> inherited = take_over_marks(wanted, hanging);
@@ -176,8 +176,8 @@ bool TailedTargets::has_unread_rest(const PositionKey& key) const {
   return position && *position != std::to_string(file->size);
 }
 
-// New files that have been quiet for too long aren't begun. Others are closed once they have been
-// read.
+// Skips new files unchanged for over `age_max`. Such files that are already being read are closed
+// at their end.
 void TailedTargets::leave_out_quiet(Labels& wanted, Duration age_max,
                                     const HangingMounts& hanging) const {
   if (age_max == Duration::zero()) return;
@@ -209,7 +209,7 @@ const std::shared_ptr<const TailSettings>& TailedTargets::settings_of(
 
 // A target whose compression changes has to begin again.
 void TailedTargets::retire_others(const Labels& wanted, const HangingMounts& hanging) {
-  // During a load, a file may have gone to another source together with its tenant.
+  // During a reload, a file may have moved to another source component together with its tenant.
   const bool may_miss = previous_->searches_itself() || !options_.route.awaits_targets();
   const MutexLock lock(mutex_);
   // A reload may bring back a target that is ending, or remove the pattern of a deleted file.
@@ -290,9 +290,9 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_new(const Labels& wanted
   return fresh;
 }
 
-// Recreates targets of an earlier run whose path has no file just now, as during a rotation, but
-// whose rotated files are targets. They linger as if the program had kept running, because only
-// their marks tell how much of these files has been read.
+// Recreates targets from before the restart whose path has no file just now, as during a rotation,
+// but whose rotated files are targets. They linger as if the program had kept running, because only
+// their stored positions tell how much of those files has been read.
 std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
     const Labels& wanted, std::span<const std::shared_ptr<Tail>> fresh) {
   std::vector<std::shared_ptr<Tail>> vanished;
@@ -302,7 +302,8 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
     for (const std::string& path : original_paths(rotated.path)) {
       const PositionKey key{path, rotated.labels};
       if (wanted.contains(key) || !may_be_recreated(key)) continue;
-      // If the file exists and wasn't just missed, it is no target any more or has other labels.
+      // An existing file that the search didn't just miss is no longer a target, or has other
+      // labels.
       if (const auto there = inspect(path); there && !is_missed_by(*previous_, key, *there))
         continue;
       vanished.push_back(std::make_shared<Tail>(
@@ -313,7 +314,7 @@ std::vector<std::shared_ptr<Tail>> TailedTargets::begin_vanished(
   return vanished;
 }
 
-// A renamed component only learns of its last run when it takes over its first log.
+// A renamed component only learns when it last ran once it takes over its first log.
 void TailedTargets::count_passed_logs(const FileSearch& search, const HangingMounts& hanging) {
   const int64_t since = options_.marks->unwatched_since_ns();
   if (counted_since_ns_ == since) return;
@@ -373,8 +374,8 @@ void TailedTargets::forget(const std::shared_ptr<Tail>& tail) {
   retired_.erase(found);
 }
 
-// Frees the marks of ended targets. Marks outlive the position for a while, because a new file
-// under the path is read together with its rotated files.
+// Frees the read records (ReadMark) of ended targets. They outlive the stored position for a while,
+// because a new file at the path is read together with its rotated files.
 void TailedTargets::forget_departed() {
   const SteadyTime now = options_.clock.steady();
   const MutexLock lock(mutex_);
@@ -420,7 +421,7 @@ Task<> TailedTargets::await_vanished(StopToken stop) {
 
 // Wakes the targets whose file has returned. It checks folders, as there may be thousands of files.
 void TailedTargets::wake_returned() {
-  std::vector<std::pair<std::string, std::shared_ptr<Tail>>> vanished;  // Paths are sorted.
+  std::vector<std::pair<std::string, std::shared_ptr<Tail>>> vanished;  // Sorted by path.
   const HangingMounts hanging = mounts_.hanging();
   {
     const MutexLock lock(mutex_);

@@ -32,7 +32,7 @@ bool has_pattern_for(const Target& target, const std::string& path);
 struct FileSearch {
   TargetList targets;         // Each target names a file in the label __path__.
   bool has_patterns = false;  // If true, the paths are patterns, optionally with __path_exclude__.
-  Duration ignore_older_than = Duration::zero();  // Quiet files are closed; 0 means never.
+  Duration ignore_older_than = Duration::zero();  // Closes idle files; 0 means never.
   TailSettings settings;
   // A component that searches by itself sets this to tell whether a missing file would be a target.
   // Such targets have no labels.
@@ -109,8 +109,7 @@ class TailedTargets {
   bool reconcile(const FileSearch& search);
   // Tells whether the last reconcile() has left targets waiting for other components.
   bool awaits_others() const { return !awaited_.empty(); }
-  // Tells whether reconcile() could now begin targets that it has left waiting for memory, or
-  // has to look after them.
+  // Tells whether reconcile() should run again for targets that it left waiting for memory.
   bool has_room_for_waiting() const;
   // Returns when the patterns may match other files, or after the period. It must not run at the
   // same time as reconcile().
@@ -216,7 +215,7 @@ class TailedTargets {
   MountWatch mounts_;
   TailQueue queue_;
   const TailEnvironment environment_;
-  // The search of the current or last reconcile(). After that call, it may only be compared.
+  // The search of the current or last reconcile(). It may dangle afterwards, so only compare it.
   const FileSearch* previous_ = nullptr;
   // The patterns of every local.file_match, used only by reconcile(). They may feed another source,
   // so they only apply to logs that this component has read.
@@ -231,12 +230,12 @@ class TailedTargets {
   // Maps the targets that wait for their former readers to the start of the wait.
   std::map<PositionKey, SteadyTime> awaited_;
   std::set<uint64_t> unknown_;  // The paths last claimed, to recognise repeated claims.
-  // Caches for find_left(): the logs of removed components, and the table's count of departures.
+  // Caches for find_left(): the logs of removed components, and how many components have left.
   std::vector<PositionKey> left_;
   std::optional<uint64_t> seen_departures_;
-  // Rotated logs of the last run whose labels match no pattern. Only reconcile() uses them.
+  // Rotated logs from before the restart whose labels match no pattern. Only reconcile() uses them.
   std::vector<PositionKey> unmatched_;
-  // The last run followed these logs, which have no target yet.
+  // The state at startup of a log that was tailed before the restart and has no target yet.
   struct FileAtStart {
     bool is_missing = false;
     std::optional<FileInfo> with_rest;
@@ -244,13 +243,13 @@ class TailedTargets {
   std::map<PositionKey, FileAtStart> removed_;
   // Logs of the last run that were given up while discovery had not yet found any target.
   std::vector<PositionKey> undiscovered_;
-  // These logs of containers are no targets any more, and are followed until the given times.
+  // Container logs that are no longer targets, and until when each is still followed.
   std::map<PositionKey, SteadyTime> ending_pods_;
   bool has_counted_unmatched_ = false;
-  std::set<std::string> former_labels_;      // All label sets of the last run.
+  std::set<std::string> former_labels_;      // All label sets from before the restart.
   std::optional<int64_t> counted_since_ns_;  // The start of the last counted downtime.
   const int64_t begun_ns_ = file_time_now();
-  // Folders with vanished files changed at these times. Only wake_returned() uses them.
+  // The last change time of each folder with vanished files. Only wake_returned() uses them.
   std::map<std::string, int64_t, std::less<>> folders_;
   // Only wake_in_replaced_folders() uses these inodes of the targets' folders.
   std::map<std::string, Inode> folder_inodes_;
@@ -263,18 +262,18 @@ class TailedTargets {
   std::map<PositionKey, std::shared_ptr<Tail>> tails_ GUARDED_BY(mutex_);
   static constexpr size_t target_bytes = 6 << 10;
   TargetRoom room_ GUARDED_BY(mutex_){target_bytes};
-  std::map<std::string, WaitingLog> waiting_;  // The keys are paths.
-  // The marks of waiting logs would expire without a search.
+  std::map<std::string, WaitingLog> waiting_;  // The logs that wait to be read, by path.
+  // When to search again, since the read positions of waiting logs would otherwise expire.
   SteadyTime renew_waiting_at_ GUARDED_BY(mutex_) = SteadyTime::max();
   // Targets that are ending, and those whose file has disappeared and may return.
   using Retired = std::multimap<PositionKey, std::shared_ptr<Tail>>;
   Retired retired_ GUARDED_BY(mutex_);
-  // Targets that have ended, and when. Their marks stay as long as their files exist.
+  // When each ended target has ended. Its read positions stay as long as its files exist.
   std::map<PositionKey, SteadyTime> departed_ GUARDED_BY(mutex_);
   // The problems that the last search has found.
   std::set<std::string> search_problems_ GUARDED_BY(mutex_);
-  mutable Losses losses_ GUARDED_BY(mutex_);  // The losses of removed targets.
-  // The key of the route in the data folder. It stays the last run's until removed_ is settled.
+  mutable Losses losses_ GUARDED_BY(mutex_);  // The data lost by removed targets.
+  // The route's key as saved on disk. It stays the previous process's until removed_ is handled.
   std::string saved_route_ GUARDED_BY(mutex_);
   std::optional<std::string> saved_rules_ GUARDED_BY(mutex_);
   bool keeps_route_ GUARDED_BY(mutex_) = true;

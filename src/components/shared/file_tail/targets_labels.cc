@@ -37,7 +37,7 @@ void TailedTargets::relabel_missing(const Labels& wanted) {
   std::ranges::for_each(retired_, add);
   lock.unlock();
   if (missing.empty()) return;
-  // A local.file_match is taken to serve this component if its labels have just come here.
+  // A local.file_match is assumed to feed this component if targets with its labels just arrived.
   std::vector<Target> patterns;
   if (search.has_patterns) {
     patterns.assign(search.targets.begin(), search.targets.end());
@@ -73,7 +73,7 @@ void TailedTargets::note_unmatched(std::span<const PositionKey> former,
   for (const PositionKey& key : former) former_labels_.insert(key.labels);
 }
 
-// Keeps logs without a pattern out of `inherited` until the targets show any new labels for them.
+// Keeps logs whose labels match no pattern out of `inherited` until any new labels are known.
 void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
   if (unmatched_.empty()) return;
   std::set<PositionKey> keys(inherited.begin(), inherited.end());
@@ -93,7 +93,8 @@ void TailedTargets::relabel_unmatched(std::vector<PositionKey>& inherited) {
   } else if (file_time_now() - begun_ns_ < first_targets_ns) {
     is_complete_ = false;
   } else if (!std::exchange(has_counted_unmatched_, true)) {
-    keys.insert(unmatched_.begin(), unmatched_.end());  // These logs count as vanished for now.
+    // Logs without a target count as gone for now.
+    keys.insert(unmatched_.begin(), unmatched_.end());
   }
   inherited.assign(keys.begin(), keys.end());
 }
@@ -108,7 +109,7 @@ void TailedTargets::relabel(const Labels& wanted) {
   }
 }
 
-// Returns false if the reader is ending.
+// Gives a file's reader new labels. Returns false if the reader is ending.
 bool TailedTargets::move_reader(const PositionKey& former, const LabelSet& labels) {
   const PositionKey key{former.path, labels.describe()};
   const auto move_in = [&](auto& tails) {

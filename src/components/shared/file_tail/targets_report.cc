@@ -32,7 +32,8 @@ std::set<std::string> TailedTargets::problems() const {
   return problems;
 }
 
-// Inspects a log that starts to wait. The stored size is the number of bytes that need no reading.
+// Inspects a log that has to wait to be read. The size in the result is the part that needs no
+// reading.
 std::optional<TailedTargets::WaitingLog> TailedTargets::look_at_waiting(
     const PositionKey& key, const TailSettings& settings) const {
   WaitingLog log{.file = inspect(key.path).value_or(FileInfo()),
@@ -58,7 +59,8 @@ size_t TailedTargets::follow_waiting(const Labels& wanted, const HangingMounts& 
         next == wanted.end() || next->first.path != path) {
       if (is_other || (now && now->size > log.file.size)) ++gone;
     } else if (is_other && now) {
-      if (!log.has_marks && !log.needs_mark) ++gone;  // A mark leads to the rotated file.
+      // A saved position would find the rotated file.
+      if (!log.has_marks && !log.needs_mark) ++gone;
       log.file = *now;
       log.file.size = 0;
     } else if (is_other && !log.has_marks && !log.needs_mark) {

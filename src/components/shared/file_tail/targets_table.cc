@@ -120,7 +120,7 @@ void TailedTargets::finish_removed(const HangingMounts& hanging) {
     const auto& [key, found] = entry;
     const std::vector<ReadMark> marks = options_.marks->find(key);
     if (marks.empty() || !keys_of(key.path).empty()) return true;
-    // A large unread rest would count as lost, so wait longer for a late target that reads it.
+    // If much of the file is unread, wait longer for its target, or that part would count as lost.
     const bool waits_longer = found.with_rest &&
                               found.with_rest->size - marks.back().offset() > last_read_bytes_max &&
                               awaits_targets();
@@ -149,8 +149,8 @@ void TailedTargets::finish_removed(const HangingMounts& hanging) {
   keeps_route_ = !removed_.empty();
 }
 
-// A pod may leave discovery before its containers stop. A reload, an exclusion or another reader
-// still ends the target at once.
+// Keeps reading the logs of a pod that leaves discovery before its containers stop. A reload, an
+// exclusion or another reader still ends the target at once.
 void TailedTargets::await_last_words(const Labels& wanted) {
   auto until = std::exchange(ending_pods_, {});
   if (options_.route.is_undecided()) return;
@@ -228,7 +228,8 @@ void TailedTargets::save_route() {
   if (keeps_route_ || (*owner == saved_route_ && rules == saved_rules_)) return;
   const Retired retired = retired_;
   lock.unlock();
-  // Gives up the retired targets, or the next start would send their rest along the new route.
+  // Abandons removed targets, or the next start would send their unread lines to the new
+  // destination.
   for (const auto& [key, tail] : retired) leave_rest(*tail);
   lock.lock();
   if (save_file("route", *owner)) saved_route_ = *owner;
@@ -264,7 +265,7 @@ bool TailedTargets::may_be_recreated(const PositionKey& key) const {
   return !marks.empty() && !(departed_.contains(key) && marks.back().is_finished());
 }
 
-// A search leaves out an empty log for its age, while the writer goes on in the rotated file.
+// The file search skips an empty log as too old, though its writer goes on in the rotated file.
 bool TailedTargets::is_only_quiet(const Tail& tail, const FileInfo& at_path) const {
   if (at_path.size > 0 || !tail.has_earlier_files()) return false;
   const PositionKey key = tail.key();
@@ -273,7 +274,7 @@ bool TailedTargets::is_only_quiet(const Tail& tail, const FileInfo& at_path) con
 
 // The positions stay, so a target that returns goes on where it was.
 void TailedTargets::leave_rest(Tail& tail) {
-  MutexLock lock(mutex_);  // The target can't be revived meanwhile.
+  MutexLock lock(mutex_);  // The lock keeps the target from being restarted.
   if (tail.is_given_up() || !tail.route().is_cut_off()) return;
   const bool is_behind = tail.durable().bytes < tail.size();
   const PositionKey key = tail.key();
@@ -351,7 +352,7 @@ void TailedTargets::leave_table() {
   if (section != nullptr) options_.table->leave(*section);
 }
 
-// Retires the path's targets without lingering or reading on, since another target takes over.
+// Removes the path's targets at once, without reading their rest, since another target takes over.
 void TailedTargets::retire_at_once(const std::string& path) {
   const MutexLock lock(mutex_);
   for (auto at = tails_.lower_bound({path, ""}); at != tails_.end() && at->first.path == path;)
@@ -387,8 +388,8 @@ std::set<PositionKey> TailedTargets::find_left(const FileTable::Section& section
   return found;
 }
 
-// Targets that have to wait for their former readers are taken out of `wanted`. Returns the logs
-// without a file that have been taken over.
+// Removes targets that have to wait for their previous readers from `wanted`. Returns the logs
+// whose positions were taken over although their file is missing.
 std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
                                                         const HangingMounts& hanging) {
   MutexLock lock(mutex_);
@@ -407,7 +408,7 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
                       .waited = now - since.try_emplace(key, now).first->second,
                       .is_repeated = unknown.contains(ReadMarks::key_of(key.path))});
   };
-  // A rotated file needs the marks of its log, even if that has no file just now.
+  // A rotated file needs its log's saved read state, even while no file is at the log's path.
   std::map<PositionKey, std::vector<PositionKey>> rotated;
   for (const auto& [key, labels] : wanted) {
     if (hanging.concern(key.path) || find_target(key)) continue;
@@ -417,7 +418,7 @@ std::vector<PositionKey> TailedTargets::take_over_marks(Labels& wanted,
   }
   for (const auto& [log, files] : rotated) {
     if (wanted.contains(log)) continue;
-    // Without a claim, begin_vanished() would resume from marks that were already handed over.
+    // Without claim(), begin_vanished() would resume from positions given to another component.
     const bool has_vanished = !options_.marks->find(log).empty() && !inspect(log.path);
     if (has_vanished || previous_->is_fed_with(log)) claim(log);
   }

@@ -26,7 +26,7 @@ struct Turn {
   bool is_hindered = false;
   bool has_lost_folder = false;  // The log's folder has been moved or removed.
   bool is_behind = false;        // The last read has left text unread.
-  bool has_news = false;         // Another file is under the path already, so the next turn is due.
+  bool has_news = false;         // Another file is at the path already, so the next read is due.
   std::optional<FileInfo> failed = std::nullopt;  // This file can't be read until it changes.
   std::string reported = {};                      // The last error that was logged.
 

@@ -19,7 +19,7 @@ bool is_of_other_clock(int64_t noted, int64_t changed, int64_t now) {
   return noted > changed + 2 || noted > now + second_ns;
 }
 
-// Describes all the text that an open file has, or else what was read of it.
+// Returns a fingerprint of all the text of an open file, or else of the part that was read.
 Identity content_of(const KnownFile& file) {
   const Identity& read = file.identity;
   if (!file.bytes || file.is_untouched() || file.size < file.position ||
@@ -38,7 +38,7 @@ bool ends_within(const FoundFile& found, const KnownFile& file) {
          common_end(found.bytes(), *file.bytes, read, size) >= size;
 }
 
-// An archive that was unpacked during a stop is younger than the log, but has the time of its text.
+// An archive unpacked during downtime is created after the log, but keeps its content's mtime.
 bool is_in_window(const FileInfo& file, const Window& window, const ReadHistory& history) {
   return file.born_ns <= window.before_ns ||
          (file.modified_ns >= history.new_from_ns && file.modified_ns <= window.before_ns);
@@ -60,7 +60,7 @@ Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
   const bool is_valid =
       !is_of_other_clock(noted, last.seen_ns != 0 ? changed : noted, folder.now_ns());
   const int64_t begun = std::min(last.begun_ns(), noted);
-  // A file of which nothing was read may have had other content from the start.
+  // If nothing was read from the file, it may have had other content ever since it was found.
   const int64_t written = last.is_untouched() && last.modified_ns != 0
                               ? std::min(begun, last.modified_ns) - 1
                               : std::max(noted, last.modified_ns);
@@ -89,7 +89,7 @@ std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder) {
   if (later > now + second_ns)
     later = now;  // The time comes from another machine or from a clock that was set back.
   else if (later < now)
-    ++later;  // No new file can get that timestamp any more.
+    ++later;  // The timestamp is in the past, so no new file can get it.
   if (later <= seen_ns && !is_of_other_clock(seen_ns, *changed, now)) return std::nullopt;
   return later;
 }

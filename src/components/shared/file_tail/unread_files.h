@@ -10,14 +10,14 @@
 
 namespace alloy::file_tail {
 
-// The time range in which files may have been created that were under the path after the last one
-// without being noticed.
+// Returns the range of creation times of files that may have come and gone unnoticed at the path
+// since `last`.
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder);
 // Works like window_after() for a last file that is still under the path, but was truncated.
 Window window_after_truncation(const KnownFile& last, const FileInfo& now, int64_t before_ns,
                                Folder& folder);
-// Returns the new value for the mark's seen_ns if the file is found whole under its path now, or
-// nothing if the old one is as good.
+// Returns a new last-seen time for a file that is now found intact at its path, or nothing if
+// `seen_ns` is as good.
 std::optional<int64_t> later_seen_time(int64_t seen_ns, Folder& folder);
 
 // Tells whether no target has read, is reading or will read the file.

@@ -75,7 +75,7 @@ class Admission {
   // briefly, so that many costly requests can't delay health checks and scrapes. At shutdown, a
   // request that would have to pause twice fails.
   Task<Result<>> wait_for_rested_thread() const;
-  // Returns null if there is no limit.
+  // Returns the memory budget, or null if there is no memory limit.
   MemoryBudget* memory() const { return memory_; }
   // Tells whether reading from streams must pause. wait_for_memory() waits until it can resume.
   bool holds_streams_back() { return is_at_least(MemoryLevel::full); }

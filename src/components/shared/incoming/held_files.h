@@ -28,7 +28,7 @@ class HeldFiles {
   HeldFiles& operator=(const HeldFiles&) = delete;
 
   struct Batch {
-    std::string owner;  // See LineRoute::key(). If it is empty, the batch may go anywhere.
+    std::string owner;  // The destination's LineRoute::key(); empty allows any.
     std::string bytes;
   };
 
@@ -39,7 +39,7 @@ class HeldFiles {
   Result<uint64_t> add(const Batch& batch);
   Result<Batch> read(uint64_t number) const;
   void remove(uint64_t number);
-  // Moves a batch to a folder without an owner, and returns the folder's name.
+  // Moves a batch to a folder that no component owns, and returns the folder's name.
   Result<std::string> set_aside(uint64_t number);
   // Moves all batches that were set aside back, and returns their numbers.
   std::set<uint64_t> take_back();

@@ -206,7 +206,7 @@ class StreamFeeder final : public SinkFeeder {
     while (arrived > 0 && connection->is_open()) {
       const size_t size =
           co_await take_piece(connection, {}, std::min(arrived, stream_piece_bytes), stop);
-      arrived = size > 0 ? arrived - size : 0;  // TLS overhead shrinks the data.
+      arrived = size > 0 ? arrived - size : 0;  // `arrived` includes TLS overhead.
     }
     const SteadyTime deadline = real_clock().steady() + record_end_timeout;
     while (connection->is_open() && !connection->sink->is_between_records()) {
@@ -218,8 +218,8 @@ class StreamFeeder final : public SinkFeeder {
     co_return connection->is_open() && transport.stream()->is_open();
   }
 
-  // Forwards the available bytes and returns their number. `read` is the result of waiting for
-  // them.
+  // Forwards the bytes that have arrived and returns their number. `read` is the result of the
+  // preceding wait for data.
   Task<size_t> take_piece(Connection* connection, Result<> read, size_t bytes_max, StopToken stop) {
     net::Transport& transport = *connection->transport;
     Ends& ends = connection->ends;
@@ -261,7 +261,7 @@ class StreamFeeder final : public SinkFeeder {
     return all;
   }
 
-  // Waits for the next piece, and before that for the memory of a long record.
+  // Waits for more data. For a long record, it first waits until memory is reserved for it.
   Task<Result<>> wait_for_data(Connection* connection, StopToken stop) {
     const size_t unfinished = connection->sink->unfinished_bytes();
     const bool is_large = unfinished > stream_piece_bytes;

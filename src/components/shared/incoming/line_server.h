@@ -20,8 +20,7 @@ struct Ends {
   struct End {
     std::string ip;
     std::string port;
-    // The pointer is null unless the options ask for host names. The list is empty until they're
-    // known.
+    // The address's host names: null unless the options ask for them, and empty until resolved.
     std::shared_ptr<const net::HostNames::Names> names;
   };
   End peer;

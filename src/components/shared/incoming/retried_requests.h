@@ -18,7 +18,7 @@ class RetriedRequests {
   // Clients that never come back leave their requests behind, so the oldest are forgotten.
   static constexpr size_t requests_max = 10'000;
 
-  // While this is true, a source needn't calculate keys.
+  // While no request is remembered, a source needn't calculate request keys.
   bool is_empty() const { return is_empty_; }
   // Returns the state that was kept for the request, or null, and forgets it.
   std::shared_ptr<void> take(uint64_t key);
@@ -37,7 +37,7 @@ class RetriedRequests {
   };
   using Requests = std::map<uint64_t, Request>;  // Older requests have lower keys.
 
-  // The caller destroys `forgotten` without the lock, because the end of a delivery calls back.
+  // Destroy `forgotten` without the lock, since destroying a Delivery runs its callback.
   void forget(Requests::iterator request, Requests& forgotten) REQUIRES(mutex_);
   void forget_old(Requests& forgotten, Duration age_max = std::chrono::minutes(10))
       REQUIRES(mutex_);

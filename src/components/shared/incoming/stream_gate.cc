@@ -8,7 +8,7 @@ constexpr uint64_t in_hand_fraction = 128;
 constexpr uint64_t unfinished_fraction = 8;
 // A connection with more bytes of an unfinished record keeps reading, as its end frees memory.
 constexpr size_t begun_bytes_min = 8 << 10;
-// A longer record has a reservation of its own.
+// A longer unfinished record gets a memory reservation of its own.
 constexpr size_t begun_bytes_max = 128 << 10;
 constexpr Duration look_interval = 100ms;
 

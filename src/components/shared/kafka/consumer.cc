@@ -226,7 +226,7 @@ std::optional<ConsumerEvent> LibraryConsumer::read_message() {
 
 Result<std::vector<std::string>> LibraryConsumer::topics(std::stop_token stop) {
   const struct rd_kafka_metadata* metadata = nullptr;
-  // The call can't be interrupted, so it gets much time only once a broker is connected.
+  // The metadata request can't be interrupted, so it gets a long timeout only once connected.
   auto code = RD_KAFKA_RESP_ERR__TRANSPORT;
   for (int waited = 0; code == RD_KAFKA_RESP_ERR__TRANSPORT && waited < metadata_timeout_ms &&
                        !stop.stop_requested();

@@ -51,7 +51,7 @@ struct Message {
   int32_t broker = -1;                      // The id of the broker that sent the message.
   const MessageDetails* details = nullptr;  // Null if no details are available.
 };
-// The group has given us partitions: accept() them.
+// The group has assigned these partitions to this consumer, which must call accept().
 struct Assigned {
   Partitions partitions;
 };

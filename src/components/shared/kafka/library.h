@@ -117,7 +117,7 @@ struct Library {
   decltype(&rd_kafka_unsubscribe) unsubscribe = file["rd_kafka_unsubscribe"];
   decltype(&rd_kafka_version) version = file["rd_kafka_version"];
 
-  // These describe the cluster and the settings of its brokers and topics.
+  // These functions describe the cluster and the settings of its brokers and topics.
   decltype(&rd_kafka_clusterid) clusterid = file["rd_kafka_clusterid"];
   decltype(&rd_kafka_ConfigEntry_name) config_entry_name = file["rd_kafka_ConfigEntry_name"];
   decltype(&rd_kafka_ConfigEntry_value) config_entry_value = file["rd_kafka_ConfigEntry_value"];

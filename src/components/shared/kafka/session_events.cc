@@ -77,7 +77,7 @@ Task<> Session::take_back(Partitions partitions) {
     gatherer_->forget(partition);
     std::erase_if(reached_, [&](const Reached& each) { return each.partition == partition; });
   }
-  if (reached_.empty()) bytes_ = 0;  // No delivery would reset the size of an empty batch.
+  if (reached_.empty()) bytes_ = 0;  // Reset here, since an empty batch is never delivered.
   const SteadyTime deadline = real_clock().steady() + handover_timeout;
   while (is_delivering_ && real_clock().steady() < deadline)
     co_await delivered_.wait({}, deadline - real_clock().steady());

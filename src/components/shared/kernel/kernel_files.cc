@@ -31,7 +31,8 @@ std::string Paths::without_root(std::string_view mount_point) const {
   if (prefix.empty() || !mount_point.starts_with(prefix)) return std::string(mount_point);
   const std::string_view rest = mount_point.substr(prefix.size());
   if (rest.empty()) return "/";
-  return std::string(rest.starts_with('/') ? rest : mount_point);  // /hostdata isn't in /host.
+  // Only whole path segments match.
+  return std::string(rest.starts_with('/') ? rest : mount_point);
 }
 
 std::unexpected<Error> no_data() {

@@ -9,7 +9,7 @@ namespace alloy::kubernetes {
 
 inline constexpr uint64_t made_bytes_max = 256 << 20;
 
-// Returns the result of the work on one object, or an error that names the ceiling.
+// Runs `work` for one Kubernetes object under a memory limit, and fails if it is exceeded.
 auto for_one_object(auto work, uint64_t bytes_max = made_bytes_max) {
   constexpr uint64_t made_bytes_min = 32 << 20;
   const uint64_t share = bytes_of_share({.parts = 2, .bytes_max = bytes_max});

@@ -36,7 +36,7 @@ ChangeCounts ObjectStores::apply(const ObjectType& type, const std::string& name
       continue;
     } else if (known == store.end()) {
       ++counts.added;
-      // An object that replaces another one before the next pass keeps its place.
+      // An object that replaces another before targets are next built needn't wait for free memory.
       if (&type == role_.type && !outdated_.contains(change.key) &&
           former_sources_.erase(std::string(role_.source_prefix) + change.key) == 0) {
         unmade_.push_front(change.key);

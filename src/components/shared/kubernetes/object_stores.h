@@ -40,7 +40,8 @@ class ObjectStores {
   bool is_memory_short() const { return room_.waiting() > 0; }
   // Returns an error for each object that has got no targets, because they would be too large.
   std::vector<Error> take_refusals() { return std::exchange(refusals_, {}); }
-  // Groups with these sources replace a previous watch's, and are built even if memory is short.
+  // Target groups with these sources replace an earlier watch's, so memory shortage doesn't stop
+  // them.
   void keep_places(std::set<std::string> sources) { former_sources_ = std::move(sources); }
 
  private:

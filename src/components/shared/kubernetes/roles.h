@@ -37,7 +37,7 @@ class Lookup {
   std::set<std::string> asked_;
 };
 
-// Selects other objects whose labels are added.
+// Says whether targets also get the labels of their node and their namespace.
 struct Attachments {
   bool node = false;
   bool name_space = false;

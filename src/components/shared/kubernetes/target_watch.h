@@ -35,7 +35,7 @@ class TargetWatch {
     std::function<void(const ObjectType&, const Error&)> on_failure;
     ApiHealth* health = nullptr;
     Logger logger = {};
-    std::set<std::string> former_sources = {};  // See ObjectStores::keep_places().
+    std::set<std::string> former_sources = {};  // The sources of a previous watch's groups.
   };
   explicit TargetWatch(Options options);
 

@@ -99,7 +99,7 @@ Result<> collect_response_times(sql::Connection& connection, const ExporterArgum
     for (size_t row = 0; row < rows->size(); ++row) {
       values.count += static_cast<uint64_t>(std::max(rows->number(row, "count").value_or(0), 0.0));
       values.sum += sql::read_number(trim(rows->text(row, "total"))).value_or(0);
-      // The last row has "TOO LONG" instead of a bound.
+      // The last row has "TOO LONG" instead of a histogram bucket's upper bound.
       const auto bound = sql::read_number(trim(rows->text(row, "time")));
       if (bound && *bound > 0) values.buckets[*bound] = values.count;
     }

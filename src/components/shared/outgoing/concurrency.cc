@@ -64,7 +64,7 @@ void Concurrency::end_round(const Round& round, SteadyTime now, uint64_t waiting
   if (has_slowed) last_rest_ = 0;
   if (trial_) return judge(round);
   if (has_slowed) {
-    // A lower limit is tried as soon as a whole round has measured the new rate.
+    // Try a lower concurrency limit once a whole round of requests has measured the new rate.
     tries_more_ = false;
     rest_ = 0;
   } else if (rest_ > 0) {
@@ -86,7 +86,7 @@ void Concurrency::judge(const Round& round) {
     return try_next(round);
   }
   change_to(before.limit);
-  // If ordering constraints kept the new slots unused, the trial says nothing about later data.
+  // If request ordering left the added concurrency unused, the test says nothing about later data.
   if (tries_more_ && round.under_way <= before.limit * round.answers) return;
   tries_more_ = !tries_more_ || limit_ <= range_->usual;
   rest();
@@ -109,7 +109,7 @@ void Concurrency::try_next(const Round& round) {
 
 void Concurrency::failed(const Attempt& attempt) {
   if (attempt.period != period_) return;
-  // A failure without a raised limit means an outage, so the next trial isn't delayed.
+  // A failure while no higher limit is being tried means an outage, so the next try isn't delayed.
   const bool was_too_much = trial_ && tries_more_;
   if (!was_too_much) last_rest_ = 0;
   tries_more_ = true;

@@ -70,8 +70,8 @@ class Concurrency {
   size_t warm_up_ = 0;   // This many answers are ignored, as they may include connection setup.
   Round round_;
   std::optional<Trial> trial_;
-  bool tries_more_ = true;  // The direction of the next trial.
-  int rest_ = 0;            // The number of rounds until the next trial.
+  bool tries_more_ = true;  // Whether to try a higher limit next.
+  int rest_ = 0;            // Rounds until another concurrency limit is tried.
   int last_rest_ = 0;
   std::optional<Duration> answer_time_;
 };

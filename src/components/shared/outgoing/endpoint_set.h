@@ -25,8 +25,8 @@ struct LogBatch;
 
 namespace alloy::outgoing {
 
-// An endpoint. Its plan consists of the arguments: an `identity`, a `destination` without an
-// observer, and `settings` that decide with which endpoints it can share an outbox.
+// A running endpoint. Its `Plan` holds its arguments: an `identity`, a `destination` without an
+// observer, and `settings` that decide which endpoints can share its outbox of open requests.
 template <class PlanType, class Batch, class OutboxType>
 struct RunningEndpoint {
   using Plan = PlanType;

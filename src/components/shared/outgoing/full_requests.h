@@ -37,9 +37,9 @@ using Pack = std::function<std::string_view(std::span<char> bytes, queue::Record
 struct FullRequest {
   explicit FullRequest(queue::OpenBatch::Options options) : batch(std::move(options)) {}
 
-  queue::OpenBatch batch;  // The batch is in the state of its last commit.
+  queue::OpenBatch batch;  // The batch as of its last commit.
   Pack pack;
-  // These deliveries belong to batches that wouldn't survive the end of the process.
+  // The acknowledgements of the batches that wouldn't yet survive the end of the process.
   std::vector<DeliveryPointer> deliveries;
 
  private:
@@ -58,7 +58,7 @@ class FullRequests {
   explicit FullRequests(std::shared_ptr<queue::Log> log);
 
   // Returns a finished request whose empty file can be reused, or null if there is none. If too
-  // many requests are queued, it first packs them and waits for room.
+  // many requests are queued, it first compresses them and waits for space.
   std::unique_ptr<FullRequest> take_spare();
   // Takes back an unused spare request, which will be reused after all other spares.
   void put_back(std::unique_ptr<FullRequest> spare);
@@ -80,7 +80,7 @@ class FullRequests {
   bool lend(std::unique_ptr<FullRequest>& request);
 
   const std::shared_ptr<queue::Log> log_;
-  // The spares are shared with the requests that the log has borrowed.
+  // The pool of spare objects is shared with the requests that the log still holds.
   const std::shared_ptr<Spares> spares_;
   Mutex mutex_;
   std::deque<std::unique_ptr<FullRequest>> line_ GUARDED_BY(mutex_);

@@ -16,12 +16,12 @@ class GracePeriod {
   // Kubernetes grants 30 s by default. The other 10 s are for components that stop afterwards.
   static constexpr Duration in_pod = 20s;
 
-  // Returns `in_pod` if the program is that of a pod's container, and otherwise zero.
+  // Returns `in_pod` if this process is a Kubernetes container's main program, and otherwise zero.
   static Duration of_this_process();
 
   // Notes that the program was asked to end, and should keep delivering until `end`.
   void last_until(SteadyTime end) { end_ = end; }
-  // The result is in the past while the program isn't ending.
+  // Returns the end of the grace period, which is in the past unless the program is shutting down.
   SteadyTime end() const { return end_; }
 
  private:

@@ -10,8 +10,8 @@
 
 namespace alloy::outgoing {
 
-// A lost or damaged note only causes duplicates, since each step has the checksum of its part. All
-// methods block on disk I/O.
+// If this file is lost or damaged, that only causes duplicates, since each entry has the checksum
+// of its part of the request. All methods block on disk I/O.
 class HalvingNote {
  public:
   enum class Step : char { halved = 'h', done = 'd' };
@@ -25,7 +25,7 @@ class HalvingNote {
   HalvingNote(std::string folder, uint64_t id);
 
   void add(Step step, const queue::Record& part) const;
-  // Returns the steps in the order in which they were taken.
+  // Returns the recorded steps of splitting a request, in the order in which they were taken.
   std::vector<Entry> read() const;
   void clear() const;
 

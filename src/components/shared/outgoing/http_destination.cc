@@ -35,7 +35,7 @@ Answer answer_for_status(int status) {
 }
 
 Result<> check_not_diverted(const net::Response& response) {
-  // Only "See Other" says that a server may have taken the data. An empty page then confirms it.
+  // Only a 303 redirect means that the server may have taken the data. An empty page confirms it.
   const bool is_confirmed =
       response.body_lost_at == 303 && response.is_success() && response.body.empty();
   if (response.body_lost_at == 0 || is_confirmed) return {};

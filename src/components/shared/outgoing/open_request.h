@@ -56,7 +56,7 @@ class OpenRequest {
   SteadyTime opened_at_;   // The time when the first item was written.
   bool is_dirty_ = false;  // The request has uncommitted data.
   bool is_idle_ = false;   // The request was empty at the last sweep and still is.
-  // The deliveries of batches that wouldn't survive the process.
+  // Acknowledgements that wait because their batches wouldn't survive a crash yet.
   std::vector<DeliveryPointer> deliveries_;
 };
 

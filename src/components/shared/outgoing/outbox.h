@@ -88,8 +88,8 @@ class Outbox {
   void begin_generation() REQUIRES(mutex_) { ++generation_; }
   // Tells whether the number of open requests could double without exceeding the limit.
   bool has_room_for_lanes() const REQUIRES(mutex_);
-  // Tells whether a further tenant takes another one's open request. The items of a batch must then
-  // be written tenant by tenant, or each would become a request of its own.
+  // Tells whether a further tenant would displace another tenant's open request. A batch must then
+  // be written tenant by tenant, or each item would become a request of its own.
   bool is_crowded() const REQUIRES(mutex_);
 
   Clock& clock() const { return options_.clock; }

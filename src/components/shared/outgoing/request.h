@@ -28,7 +28,7 @@ class Request {
   // Frees the payload if it can be read from the log again unchanged.
   void unload() {
     if (!source || is_changed) return;
-    std::string().swap(record.payload);  // An assignment would keep the buffer.
+    std::string().swap(record.payload);  // Frees the buffer, unlike an assignment.
     record.shared = {};
     record.memory.reset();
     is_loaded = false;
@@ -46,7 +46,7 @@ class Request {
   std::shared_ptr<const CrashNote> note;
   std::string tenant;
   bool is_ordered = false;
-  std::vector<uint64_t> order_keys;  // See SendObserver::order_keys().
+  std::vector<uint64_t> order_keys;  // Requests with a common key stay in order.
   bool is_in_order = false;          // Later requests may have to wait for this request.
 
   // The following fields describe the part that is being sent.
@@ -55,7 +55,7 @@ class Request {
   int limits = 0;  // The number of consecutive rate-limit responses.
   // The endpoint answered an empty request just before the last attempt.
   bool is_endpoint_up = false;
-  std::shared_ptr<void> progress;  // See Transport::Attempt.
+  std::shared_ptr<void> progress;  // The transport's state between attempts.
 
  private:
   friend class RequestOrder;

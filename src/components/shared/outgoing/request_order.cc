@@ -5,7 +5,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// Further requests wait for their turn without their payload, which is then read a second time.
+// Beyond this many, waiting requests free their payload, and read it from disk again later.
 constexpr size_t loaded_ahead_max = 2;
 
 }  // namespace

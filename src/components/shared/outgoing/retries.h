@@ -28,7 +28,7 @@ class Retries {
   bool has_failed_alone() const { return lone_failures_ > 0; }
   bool is_suspect() const { return has_failed_alone() || is_presumed_at_fault_; }
   bool has_internal_error() const { return has_internal_error_; }
-  // Blames the request for its failures before other requests have succeeded.
+  // Blames the request for its failures without waiting for other requests to succeed.
   void presume_fault() { is_presumed_at_fault_ = true; }
   void clear_suspicion() {
     is_presumed_at_fault_ = false;

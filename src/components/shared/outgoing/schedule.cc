@@ -35,7 +35,7 @@ constexpr Duration spacing_min = 2ms;
 // The spacing is capped, because slowing down doesn't help if other clients use up a shared limit.
 constexpr Duration spacing_max = 250ms;
 constexpr Duration limited_pause_min = 100ms;
-// A program that is ending has no time for longer pauses.
+// During shutdown, pauses between retries are at most this long.
 constexpr Duration hurried_pause_max = 1s;
 
 Duration scaled(Duration time, double factor) {
@@ -207,11 +207,11 @@ bool Schedule::retry(const RequestPointer& request, const Answer& answer, const 
       std::exchange(request->deliveries_seen_, line.deliveries) != line.deliveries;
   auto pause = request->retries.next(answer, policy, now, {were_others_taken, failure_share_});
   const bool may_be_poison = request->source && poison_.may_be_poison(answer, policy, now);
-  // Before trial_max has passed, the cause may be a partial outage and not the request's data.
+  // Until the request has failed for `trial_max`, the cause may be a partial outage, not its data.
   if (may_be_poison && request->retries.has_failed_alone() &&
       (!pause || request->retries.failing_for() >= policy.trial_max)) {
     poison_.learn(answer, now + policy.trial_max);
-    // Give the request up, since a line full of failed requests sends no others to prove them bad.
+    // Give up: with this many failed requests, no others are sent that could prove them bad.
     if (line.failed.size() + 1 >= failed_max) return false;
   }
   if (!pause) return false;

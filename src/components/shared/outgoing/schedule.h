@@ -1,11 +1,11 @@
-// Decides which request of an endpoint goes next, and when. A failure belongs to the endpoint until
-// something shows that it doesn't.
+// Decides which request of an endpoint goes next, and when. A failure is blamed on the endpoint
+// until something shows otherwise.
 //
-// Each tenant has a line of requests. After a few failures in a row the line is down: it stands
-// still, and only its oldest request probes. Now and then a second one follows a failed probe as a
-// witness. If that is taken, the probe is suspect, holds up nobody, and is given up in the end.
-// If its error is one of poison, later requests that get it are suspect from the start.
-// Behind a rate limit, a line spaces its requests so that few of them are refused.
+// Each tenant has a queue (a "line"). After a few failures in a row it pauses, and only its oldest
+// request is retried, as a probe. Now and then a second request (a "witness") follows a failed
+// probe. If that is accepted, the probe is "suspect": it blocks no others, and is finally dropped.
+// If its error marks bad data, later requests with that error are suspect from the start. Under a
+// rate limit, a queue spaces its requests so that few of them are refused.
 #pragma once
 
 #include <deque>
@@ -67,10 +67,10 @@ class Schedule {
   // Returns the backlog of the tenants that are held up, or zero if `tenant` is among them.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   bool has_failed_request() const;
-  // Requests that were appended after the horizon of their tenant wait, until hurry() is called.
+  // Requests appended after their tenant's time in `horizon` wait until hurry() is called.
   void set_horizon(TenantTimes horizon);
   const TenantTimes& horizon() const { return horizon_; }
-  // Tells whether all requests of some tenant wait for the horizon.
+  // Tells whether all requests of some tenant are held back by its time limit (set_horizon()).
   bool is_at_horizon() const;
   Backlogs backlogs() const;
   uint64_t deliveries() const { return deliveries_; }
@@ -89,22 +89,22 @@ class Schedule {
     Requests failed;  // These requests wait for a retry.
     int64_t horizon_ms = INT64_MAX;
     uint64_t deliveries = 0;
-    // The total deliveries at the line's start or last delivery.
+    // The delivery count of all tenants when this tenant began or last had a success.
     uint64_t all_deliveries_at_progress = 0;
     size_t failures = 0;           // The number of consecutive failures.
-    size_t presumed_poisoned = 0;  // Requests presumed bad since the last delivery.
+    size_t presumed_poisoned = 0;  // Requests presumed bad since the last success.
     bool is_about_tenant = false;  // The last failure says nothing about other tenants.
     bool is_probing = false;       // A request that tests for recovery is in flight.
     uint64_t all_deliveries_at_failure = 0;
     SteadyTime witness_until = SteadyTime::min();
     SteadyTime not_before = SteadyTime::min();
     Duration spacing = 0s;  // The minimum time between the starts of two requests.
-    size_t streak = 0;      // The deliveries since the last rate limit.
+    size_t streak = 0;      // Successful requests since the last rate limit.
 
     bool is_down() const;
     bool is_beyond_horizon(const Request& request) const;
     bool reaches_horizon() const;
-    // Tells whether further requests would have to wait, for the endpoint or for the horizon.
+    // Tells whether new requests must wait for the endpoint, or for the time limit (set_horizon()).
     bool is_held_up() const { return is_down() || spacing > 0s || reaches_horizon(); }
     // Returns the failed request that all others wait for, or null.
     RequestPointer probe() const;
@@ -122,12 +122,12 @@ class Schedule {
                     const RetryPolicy& policy, SteadyTime now);
 
   std::map<std::string, Line> lines_;  // The key is the tenant.
-  Line unqueued_;  // Requests in no log. They never count as down, because clients wait for them.
+  Line unqueued_;  // Unstored requests. Their clients wait, so they never count as an outage.
   TenantTimes horizon_;
-  bool has_tenants_ = false;  // Without tenants, nothing can pass a request that waits.
+  bool has_tenants_ = false;  // Without tenants, no request overtakes a waiting one.
   uint64_t last_number_ = 0;
   uint64_t deliveries_ = 0;
-  double failure_share_ = 0;  // See Retries::Others.
+  double failure_share_ = 0;  // The share of recent first attempts that failed.
   PoisonDetector poison_;
   std::optional<SteadyTime> retry_until_;
 };

@@ -365,7 +365,7 @@ void Sender::finish_if_sent(const QueuePointer& source) {
   const std::string key = key_;
   lock.unlock();
   if (options_.finish) options_.finish(source->log, key);
-  changed_->notify();  // The next log can be read now.
+  changed_->notify();  // The sender can now read its next log.
 }
 
 // A request in flight may still arrive, and the next run would send it again. So no request may

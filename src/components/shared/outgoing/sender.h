@@ -61,9 +61,9 @@ class Sender final {
   Backlogs backlogs() const;
   // Sends a request without data.
   Task<Answer> probe(std::string tenant, StopToken stop) const;
-  // Tells the sender that its readers were renamed to `key`.
+  // Tells the sender that its cursors in the queue were renamed to `key`.
   void set_key(std::string key);
-  // Sends a record that is in no log, at once. It is refused if the run ends first.
+  // Sends a record at once, without queueing it on disk. It is refused if run() ends first.
   void send_unqueued(queue::Record record);
 
   // Sends until asked to stop. What is left then stays in the logs.
@@ -85,14 +85,14 @@ class Sender final {
   queue::ReaderStats queued() const;
   // Returns queued() plus the records that are in no log.
   queue::ReaderStats stats() const;
-  // See Schedule::held_up_beside().
+  // Returns the backlog of the tenants that are held up, or zero if `tenant` is among them.
   queue::ReaderStats held_up_beside(const std::string& tenant) const;
   uint64_t records_pending() const { return stats().records_pending; }
   // Tells whether data has waited for some seconds and the endpoint has taken nothing.
   bool is_stalled() const { return health_.is_stalled(); }
-  // Tells whether a request of a log waits for another attempt.
+  // Tells whether a request from the queue is waiting for a retry.
   bool is_failing() const;
-  // See Schedule::is_retrying().
+  // Tells whether the tenant is down and has a request whose retry would detect the recovery.
   bool is_retrying(const std::string& tenant) const;
 
  private:

@@ -74,7 +74,7 @@ void replace_by_parts(Request& request, std::vector<queue::Record> parts) {
   take_next_part(request);
 }
 
-// The note is named after the destination, so that a renamed component finds it.
+// The file that records splits is named after the destination, so a renamed component finds it.
 std::optional<HalvingNote> halving_note_of(const Request& request, const Transport& transport,
                                            const std::string& crash_folder, std::string_view key) {
   if (!request.source || crash_folder.empty()) return std::nullopt;
@@ -86,7 +86,7 @@ std::optional<HalvingNote> halving_note_of(const Request& request, const Transpo
                      queue::checksum(name));
 }
 
-// Replays the halving steps that an earlier run has noted, without sending anything.
+// Repeats the request splits that an earlier process has recorded, without sending anything.
 void follow_note(const HalvingNote& note, Request& request, const Transport& transport) {
   for (const HalvingNote::Entry& entry : note.read()) {
     if (!entry.is_about(request.record)) return;
@@ -207,7 +207,7 @@ Task<> Sender::deliver(RequestPointer request, Room room, StopToken stop) {
   request_ended_.notify();
 }
 
-// A sender that drains has no time to wait at the gate.
+// A sender that is draining before a stop has no time to wait for the HandoverGate to open.
 bool Sender::enter_gate(HandoverGate::Pass& pass) const {
   if (options_.gate == nullptr) return true;
   pass = options_.gate->enter();
@@ -228,7 +228,7 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, HandoverGate::P
       continue;
     }
     if (request->source && request->reader->is_removed()) co_return Outcome::settled;
-    // Setting a request aside copies it twice.
+    // Setting a crashing request aside on disk copies it twice, so a very large one isn't loaded.
     const bool stays_unread =
         has_crashed_too_often(*request) &&
         request->record.header.payload_bytes > bytes_of_share(options_.memory, {.parts = 3});
@@ -259,7 +259,7 @@ Task<Sender::Outcome> Sender::send_parts(RequestPointer request, HandoverGate::P
   co_return Outcome::stopped;
 }
 
-// Returns nothing if all of the part has become too old.
+// Sends one part of a request. Returns nothing if all its items have become too old.
 Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* way,
                                              StopToken stop) {
   using enum Answer::Verdict;
@@ -302,7 +302,7 @@ Task<std::optional<Answer>> Sender::try_part(Request* request, const Transport* 
     if (answer.verdict == stopped && request->source && !stop.stop_requested())
       answer = {.error = "the request was cancelled"};
     request->is_changed |= request->record.header.info != before;
-    // After a rate limit, even the first half has to wait.
+    // After a rate limit, even the first half of a split request has to wait.
     if (halve(*request, answer, *way) && answer.is_too_large) answer.verdict = again_at_once;
     co_return answer;
   } catch (const std::exception& thrown) {
@@ -399,7 +399,7 @@ bool Sender::retry(const RequestPointer& request, const Answer& answer,
   MutexLock lock(mutex_);
   const bool is_news = request->retries.failures() == 0 && !schedule_.is_down(tenant);
   if (!schedule_.retry(request, answer, policy, now)) return false;
-  // A late failure says nothing about the transport that has replaced this one.
+  // A late failure of a replaced transport must not pause sending on the new one.
   if (&transport != transport_.get()) schedule_.end_pauses(now);
   lock.unlock();
   health_.note(answer, transport);
@@ -418,7 +418,7 @@ void Sender::conclude_part(Request& request, Answer answer, const Transport& tra
   MutexLock lock(mutex_);
   if (is_delivered && !answer.was_not_sent)
     schedule_.note_delivery(request, options_.clock.steady());
-  // A delivery with an error says that the endpoint has refused one of several pieces.
+  // A successful request with an error message means that the endpoint refused one of its pieces.
   const bool is_kept = !is_delivered || !answer.error.empty();
   const std::string key = is_kept ? key_ : std::string();
   lock.unlock();

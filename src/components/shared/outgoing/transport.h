@@ -32,14 +32,14 @@ struct Answer {
   };
   Verdict verdict = Verdict::try_again;
   bool is_limited = false;  // The endpoint wants fewer requests.
-  int status = -1;          // As in SendObserver::on_attempt().
+  int status = -1;          // The status code for SendObserver::on_attempt().
   Duration wait = 0s;       // The delay that the endpoint requests; 0 means none.
   std::string error;
   bool is_too_large = false;  // The record was refused, but its halves may be accepted.
-  std::shared_ptr<void> progress = nullptr;  // For on_refused(); see Transport::Attempt.
+  std::shared_ptr<void> progress = nullptr;  // The state of a partly sent record, for on_refused().
   // The next three flags give details of a temporary failure.
-  bool is_about_tenant = false;       // Records of other tenants may well be taken.
-  bool may_be_about_request = false;  // Later records of the same tenant may be taken, too.
+  bool is_about_tenant = false;       // Only this tenant fails; others may be accepted.
+  bool may_be_about_request = false;  // The tenant's later records may succeed.
   bool is_internal_error = false;     // The status is 500, or one that OTLP treats alike.
   // The record is refused because processing it harms this program, so it must not be decoded.
   bool is_harmful = false;
@@ -81,7 +81,7 @@ class SendObserver {
     return {};
   }
 
-  // An attempt was answered, with a status of the protocol, or failed (-1).
+  // Is called after each attempt, with the protocol's status, or -1 if there was no response.
   virtual void on_attempt(const queue::Record& record, int status, double seconds) = 0;
   virtual void on_sent(const queue::Record& record) = 0;
   // Logs a record that the endpoint has refused or that was given up, and that won't arrive.
@@ -108,7 +108,7 @@ struct RetryPolicy {
   uint64_t attempts_max = 0;  // A record is given up after this many failures; 0 means never.
   // A record that fails for this long while the endpoint takes others is given up; 0: never.
   Duration trial_max = 1min;
-  // Set if a client waits. It can't outlast an outage, so all time counts towards trial_max.
+  // Set if a client waits. It can't wait out an outage, so outages count towards trial_max too.
   bool has_waiting_client = false;
   // The protocol says that an internal error is final, so endpoints give it for bad data.
   bool expects_poison = false;
@@ -132,9 +132,9 @@ class Transport : public RetryPolicy {
     Clock* clock = nullptr;
     // This state is kept between attempts, even if the transport is replaced.
     std::shared_ptr<void>* progress = nullptr;
-    // An optional callback for the transport, once the next record can't overtake this one.
+    // The transport may call this once the next record can no longer overtake the current one.
     std::function<void()> taken = nullptr;
-    // If true, a transport that keeps order sends a request without data for the record's tenant.
+    // If true, a transport that keeps order sends an empty request for the record's tenant.
     bool is_empty = false;
     std::string_view tenant = {};  // The tenant for a record that has none.
     // Returns the destinations that must not get the record, or nothing while a load decides that.
@@ -150,7 +150,7 @@ class Transport : public RetryPolicy {
 
   std::string shown_url;  // The URL contains no password.
   ConcurrencyRange concurrency;
-  bool keeps_order = true;  // If false, the lanes of records are ignored.
+  bool keeps_order = true;  // If false, records of one lane needn't be sent in order.
   // These literals are used in messages. items_name names the first count of a record.
   std::string_view items_name = "items";
   std::string_view retry_message = "Failed to send batch, retrying";

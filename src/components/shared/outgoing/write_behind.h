@@ -37,7 +37,7 @@ class WriteBehind {
   // How long the source of a record can wait for the endpoints.
   enum class Wait : unsigned char {
     not_at_all,
-    briefly,  // A client waits for its answer.
+    briefly,  // The source's client is waiting for a response.
     longer,   // The source has stored the data itself, but has no room for everything.
   };
   struct Entry {

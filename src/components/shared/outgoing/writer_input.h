@@ -29,7 +29,7 @@ class WriterInput : public ExportedReceiver<Batch> {
     ExportedReceiver<Batch>::close();
     change_outboxes([](const Outboxes&) { return Outboxes(); });
   }
-  // Runs `make` while the outboxes are not in use, and continues with its result.
+  // Replaces the outboxes by the result of `make`, which runs while they are not in use.
   void change_outboxes(const std::function<Outboxes(const Outboxes&)>& make) {
     const WriteLock lock(outboxes_mutex_);
     outboxes_ = make(outboxes_);

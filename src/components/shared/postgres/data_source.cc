@@ -84,7 +84,7 @@ Result<std::string> take_value(std::string_view& text) {
 
 void DataSource::set(std::string_view keyword, std::string value) {
   if (contains(ignored, keyword)) return;
-  if (keyword == "database") keyword = "dbname";  // Go's driver accepts both keywords.
+  if (keyword == "database") keyword = "dbname";  // Go's driver accepts both.
   if (contains(libpq_keywords, keyword)) {
     if (!keyword.ends_with("password") && keyword != "options")
       value = without_stray_password(value);

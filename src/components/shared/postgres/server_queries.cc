@@ -231,7 +231,7 @@ constexpr auto server_list = std::to_array<Query>({
      "write_time_total, sync_time AS sync_time_total, buffers_written AS buffers_written_total, "
      "floor(extract(epoch FROM stats_reset)) AS stats_reset_total FROM pg_stat_checkpointer",
      0, "pg_stat_checkpointer_", checkpointer, 170000},
-    // The name of a table is only known in its own database. Elsewhere, it is a number.
+    // A table's name is only known in its own database. Other databases show its numeric id.
     {"stat_progress_vacuum",
      "SELECT d.datname, p.relid::regclass::text AS relname, param2 AS heap_blks, param3 "
      "AS heap_blks_scanned, param4 AS heap_blks_vacuumed, param5 AS index_vacuums, param6 AS "

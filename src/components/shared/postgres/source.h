@@ -67,7 +67,7 @@ class Source final : public MetricsSource {
   std::string custom_text_ GUARDED_BY(mutex_);
   std::shared_ptr<const std::vector<CustomQuery>> custom_queries_ GUARDED_BY(mutex_) =
       std::make_shared<const std::vector<CustomQuery>>();
-  // The key is the database and the query.
+  // Cached results, keyed by database and query.
   std::map<std::string, Cached> cache_ GUARDED_BY(mutex_);
 };
 

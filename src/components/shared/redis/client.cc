@@ -20,7 +20,7 @@ constexpr size_t info_bytes_max = 16 << 20;
 std::string without_password(std::string_view error, const Client::Command& command) {
   if (command.front() != "AUTH") return std::string(error);
   error = error.substr(0, error.find(", with args beginning with"));
-  constexpr size_t password_size_min = 8;  // Shorter passwords would match normal words.
+  constexpr size_t password_size_min = 8;  // Masking a shorter password would hit normal words.
   if (command.back().size() < password_size_min) return std::string(error);
   return replace_text(error, command.back(), "xxxxx", -1);
 }

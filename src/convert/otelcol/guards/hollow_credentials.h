@@ -23,14 +23,14 @@ struct ReferencePlace {
 enum class HollowPart : unsigned char { all, after_colon };
 using HollowLines = std::map<std::string, HollowPart, std::less<>>;
 
-// `places` must be in order, and omit the references that are deliberately empty.
+// `places` must be sorted by position, and omit the references that are deliberately empty.
 void add_hollow_lines(std::string_view text, std::span<const ReferencePlace> places,
                       HollowLines& lines);
 
 // Returns the tokens, users and secrets of a server or an authenticator, each on a line.
 std::string credentials_in(Draft& arguments);
 
-// Takes the arguments of a server or an authenticator. Returns whether they had such credentials.
+// Drops credentials with a missing part from a server's or authenticator's arguments; true if any.
 bool drop_hollow_credentials(Draft& arguments, const HollowLines& hollow);
 
 }  // namespace alloy::convert::otelcol

@@ -18,7 +18,7 @@ namespace {
 
 using GuardNames = std::set<std::string>;
 
-// A known guard with this prefix has the size of a block's credentials instead of digests.
+// A remembered authentication setting with this prefix holds the credentials' size, not digests.
 constexpr std::string_view credential_bytes_prefix = "credential bytes of ";
 
 std::vector<const Field*> flat_fields(std::span<const Field> fields) {
@@ -87,7 +87,7 @@ bool find_path_to(const YamlNode& wanted, const YamlNode& node, KeyPath& path) {
   return false;
 }
 
-// An explicit null along the path is deliberate, so the place doesn't count as left out.
+// An explicit null along the path is deliberate, so the setting doesn't count as omitted.
 bool is_left_out(const YamlNode& root, const KeyPath& place) {
   const YamlNode* node = &root;
   for (const std::string& key : place) {
@@ -133,7 +133,7 @@ struct DraftedBlock {
     return std::ranges::any_of(flat_fields(schema.fields), &Field::is_listening_address);
   }
 
-  // Returns a name that a server keeps when it is renamed, or an empty text if any port will do.
+  // Returns a name for a server by its port, which survives a rename; empty if any port will do.
   std::string port_name() const {
     for (const Field* field : flat_fields(schema.fields)) {
       const Value address = field->is_listening_address ? draft.value(field->name) : Value();
@@ -144,7 +144,7 @@ struct DraftedBlock {
     return "default port of " + kind;
   }
 
-  // An empty literal protects nothing, so it doesn't count as a guard.
+  // An empty literal protects nothing, so it doesn't count as an authentication setting.
   bool has_guard(const Field& field) const {
     const auto* const entry = field.is_guard ? std::as_const(draft).find(field.name) : nullptr;
     if (entry == nullptr) return false;
@@ -160,7 +160,7 @@ struct DraftedBlock {
   }
 };
 
-// Returns the guards of all servers in a block, by the names of the servers and by their ports.
+// Returns the authentication settings of all servers in a block, by server name and by port.
 GuardNames guards_of_servers(const DraftedBlock& block) {
   GuardNames names;
   if (!block.is_server()) {
@@ -177,9 +177,9 @@ GuardNames guards_of_servers(const DraftedBlock& block) {
 struct ServerReview {
   MergedSources& sources;
   std::string idle_authenticator;
-  // The guards of all servers, since two on different hosts may share a port.
+  // The access settings of all servers, since two on different hosts may share a port.
   KnownGuards guards = {};
-  GuardNames removed = {};  // Former guards that were removed on purpose.
+  GuardNames removed = {};  // Authentication settings that were removed on purpose.
   bool has_shut = false;
   std::set<std::string> handlers = {};  // Servers use these authenticators.
 
@@ -220,7 +220,8 @@ struct ServerReview {
                             block.settings.line);
   }
 
-  // A former guard only counts as removed if no text may have been truncated before it.
+  // A former security setting only counts as removed on purpose if no file may be cut off before
+  // it.
   std::string find_cut_guard(const DraftedBlock& server, GuardNames& gone) const {
     KeyPath path;
     // The settings of Cloudflare's server are below `logs`.
@@ -253,7 +254,7 @@ struct ServerReview {
     return "";
   }
 
-  // Returns an empty text if the server may run as it is written.
+  // Returns why the server must refuse all clients, or "" if it may run as configured.
   std::string reason_to_shut(const DraftedBlock& server, GuardNames& gone) const {
     if (std::string reason = find_cut_guard(server, gone); !reason.empty()) return reason;
     constexpr std::string_view advice = "write {} for what is meant to be empty";
@@ -273,12 +274,12 @@ struct ServerReview {
     return fmt::format("a source is empty and nothing uses {}; {}", idle_authenticator, advice);
   }
 
-  // Missing servers keep their guards on record, since the text may be truncated before them.
+  // The access settings of missing servers are remembered, since the file may just be truncated.
   KnownGuards guards_to_remember() const {
     KnownGuards all;
     bool keeps_former = has_shut;
     for (const auto& [name, digests] : sources.former_guards) {
-      // Guards whose names begin with a section are skipped, since each load finds them again.
+      // Security settings named after a section are skipped, since each load finds them again.
       const std::string_view owner = std::string_view(name).substr(0, name.find(": "));
       const size_t slash = owner.find('/');
       if (guards.contains(name) || removed.contains(name) ||
@@ -296,7 +297,7 @@ struct ServerReview {
     return all;
   }
 
-  // Returns false if a server can only be shut by leaving its receiver out.
+  // Returns false if a server can only be disabled by omitting its whole receiver.
   bool review(const DraftedBlock& block) {
     if (!block.is_server()) {
       return std::ranges::all_of(block.inner_blocks(),
@@ -306,11 +307,11 @@ struct ServerReview {
     if (const Draft::Entry* const auth = std::as_const(block.draft).find("auth"))
       if (const auto* handler = std::get_if<Expression>(&auth->content))
         handlers.insert(handler->text);
-    // Every server that can have a guard can have TLS.
+    // Servers are recognised by `tls`, which every block with access control also has.
     GuardNames gone;
     const std::string reason =
         find_field(block.schema, nullptr, "tls") ? reason_to_shut(block, gone) : "";
-    // A server that is shut still has its former guards for the next load.
+    // A server that is disabled keeps its former security settings on record for the next load.
     if (reason.empty()) {
       removed.merge(gone);
       return true;
@@ -356,7 +357,7 @@ KnownGuards shut_where_guards_are_missing(std::vector<Component>& components,
                                           const CollectorConverter::Origins& origins,
                                           Catalogue catalogue, MergedSources& sources) {
   ServerReview servers{sources, find_idle_authenticator(sources.root, origins)};
-  std::vector<std::pair<std::string, DraftedBlock>> blocks;  // Each with its component's id.
+  std::vector<std::pair<std::string, DraftedBlock>> blocks;  // Keyed by component id.
   for (Component& component : components) {
     const auto origin = origins.find(component.id());
     const Schema* schema = find_arguments(catalogue, component.name);

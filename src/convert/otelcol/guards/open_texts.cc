@@ -10,7 +10,7 @@
 namespace alloy::convert::otelcol {
 namespace {
 
-// The depth is limited because a key of any length could be all separators.
+// Nests keys with "::". The depth is limited, because a long key could consist of separators.
 void nest_paths(YamlNode& node, size_t depth_left) {
   if (depth_left == 0) return;
   for (YamlMember& member : node.members) {
@@ -21,7 +21,7 @@ void nest_paths(YamlNode& node, size_t depth_left) {
 
 enum class Statement : unsigned char { none, made, may_follow };
 
-// Keys with "::" can name a section several times.
+// Checks all keys, since keys with "::" can name the same section several times.
 Statement statement_on(const YamlNode& node, std::span<const std::string> path, bool is_at_end,
                        const ConfigText& text) {
   if (!node.is_map())
@@ -79,7 +79,7 @@ const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath
     // The missing rest of a clearly truncated text could set any section through a key with "::".
     const bool may_follow = statement == Statement::may_follow || text.is_clearly_cut;
     if (may_follow && !whole_digests.contains(text.digest)) cut = &text;
-    // An empty text sets nothing.
+    // An empty file overrides no earlier setting.
     if (statement == Statement::made && !text.tree->is_null()) cut = nullptr;
   }
   return cut;

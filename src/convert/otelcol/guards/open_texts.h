@@ -24,14 +24,14 @@ struct ConfigText {
   ConfigText(std::string shown, std::string_view bytes, Origin origin, YamlNode parsed);
 
   std::string name;
-  std::shared_ptr<const YamlNode> tree;  // Each translation has a copy of the sources.
-  KeyPath place = {};                    // A referenced file stands for the value at this place.
+  std::shared_ptr<const YamlNode> tree;  // Shared, as each translation copies the sources.
+  KeyPath place = {};                    // The key path at which a referenced file is inserted.
   size_t line = 0;     // The first line of a source, or the line of the reference.
   std::string digest;  // A digest of the name and the content.
   bool has_open_end = false;
   // The text ends with an empty section or item. Deeper keys, such as `debug:`, may be empty.
   bool is_clearly_cut = false;
-  bool has_open_value = false;  // The last value is unterminated and no explicit null.
+  bool has_open_value = false;  // The last YAML value may be cut off, and isn't an explicit null.
   std::string unended_line;     // A file's last line, if its value is open and no newline follows.
 };
 
@@ -40,7 +40,7 @@ struct ConfigText {
 const ConfigText* find_cut_text(std::span<const ConfigText> texts, const KeyPath& path,
                                 std::string_view whole_digests);
 
-// Tells whether find_cut_text() finds a text for the path, or for a reference below it.
+// Tells whether a possibly truncated text may affect the path, or a reference below it.
 bool may_be_cut_within(std::span<const ConfigText> texts, const KeyPath& path,
                        std::string_view whole_digests);
 

@@ -30,7 +30,7 @@ void convert_stream(const YamlNode& stream, Draft& view, Diagnostics& diagnostic
   }
 }
 
-// A meter is known by the last part of its path, and stands for a pattern of its metrics.
+// Maps the last part of a meter's path to a pattern for the names of its metrics.
 constexpr std::pair<std::string_view, std::string_view> meters[] = {
     {"service", "otelcol_process_*"},
     {"receiverhelper", "otelcol_receiver_*"},

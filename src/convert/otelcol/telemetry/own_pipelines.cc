@@ -50,7 +50,7 @@ YamlNode own_exporter_settings(const YamlNode& sender, const YamlNode& otlp,
   for (const YamlNode* owner : {&sender, &otlp})
     if (const std::string_view timeout = owner->text_of("timeout"); !timeout.empty())
       exporter.set("timeout", text_node(fmt::format("{}ms", timeout)));
-  // A program that sends its log to itself logs about that too. The delay slows this feedback loop.
+  // Sending the program's log to itself causes more log lines. The delay slows this feedback loop.
   exporter.at("sending_queue").at("batch").set("flush_timeout", text_node("1s"));
   return node;
 }
@@ -91,7 +91,7 @@ std::optional<double> fraction_of(const YamlNode& sampler) {
   return ratio.is_null() ? 1 : parse_double(ratio.text);
 }
 
-// A sampler that stays in `traces` is reported later.
+// Moves a supported sampler to the receiver. Any other stays in `traces` and is reported later.
 void take_sampler(Settings traces, Settings receiver) {
   const auto fraction = fraction_of(member_or_null(traces.node(), "sampler"));
   if (fraction) traces.remove("sampler");
@@ -131,7 +131,7 @@ bool add_own_pipeline(Settings root, const OwnSignal& signal, const YamlNode& en
   const std::string name = fmt::format("@own_{}_{}", signal.name, number);
   const std::string exporter = fmt::format("{}/{}", is_grpc ? "otlp" : "otlp_http", name);
   add(root.at("exporters"), exporter, own_exporter_settings(sender, otlp, signal.name, is_grpc));
-  // Only metrics are collected for each reader, since readers have intervals of their own.
+  // Only metrics get one receiver per reader, since each metric reader has its own interval.
   std::string receiver = fmt::format("@own_{}", signal.name);
   if (signal.name == "metrics") receiver += fmt::format("/{}", number);
   add(root.at("receivers"), receiver, sender);

@@ -16,7 +16,7 @@ namespace {
 constexpr size_t head_size_max = 1 << 20;
 // The part of a redirect's body that is read, so that the connection can be used again.
 constexpr uint64_t redirect_body_max = 64 << 10;
-// The part of an error's text that the reader of a stream gets.
+// The reader of a stream gets at most this much of an error response's body.
 constexpr size_t error_text_max = 64 << 10;
 // The limit for bodies without their own limit, so that a server can't fill our memory.
 constexpr size_t kept_body_max = 512 << 20;

@@ -1,4 +1,4 @@
-// Makes a Response out of what comes in: reads the head, decodes the body, holds it to its limits.
+// Builds a Response from incoming data: parses the head, decodes the body and enforces its limits.
 #pragma once
 
 #include <memory>

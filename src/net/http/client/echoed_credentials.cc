@@ -13,8 +13,8 @@
 namespace alloy::net {
 namespace {
 
-// Returns the size of the character at the front of the text, or 0 if another one stands there.
-// Writers of JSON may escape any character, and many do that with those of Base64.
+// Returns the size of `wanted`, plain or escaped, at the start of the text, or 0 if it isn't there.
+// JSON encoders may escape any character, and many escape those of Base64.
 size_t size_of_spelling(std::string_view text, char wanted) {
   if (text.starts_with("\\u00") && equals_ignoring_case(text.substr(4, 2), to_hex({&wanted, 1})))
     return 6;

@@ -46,11 +46,12 @@ struct Exchange {
   std::string host;         // The URL's host, without port and brackets.
   std::string target;       // The URL's path and query.
   std::string address;      // If set, the address to connect to instead of the URL's host.
-  std::string unix_socket;  // The path to connect to in place of the URL's host; empty: none.
+  std::string unix_socket;  // If set, the socket to connect to instead of the URL's host.
   Headers headers;
   std::string_view body;
-  Duration timeout{};                                       // 0 means no timeout.
-  Duration idle_timeout = KeepAliveOptions().idle_timeout;  // Applies to the kept connection.
+  Duration timeout{};  // 0 means no timeout.
+  // How long the connection may stay idle.
+  Duration idle_timeout = KeepAliveOptions().idle_timeout;
   bool allows_http2 = false;  // Lets libcurl use HTTP/2, on a single-use connection.
   std::shared_ptr<const TlsClientContext>
       tls;  // TLS settings for the server or proxy; null if neither uses TLS.
@@ -58,21 +59,21 @@ struct Exchange {
   Headers connect_headers;
   Receiver* receiver = nullptr;
   ExchangeTrace* trace = nullptr;      // Null if no trace is needed.
-  std::shared_ptr<Throttle> throttle;  // May be null.
-  bool wants_peer_address = false;     // Also report the address on success.
+  std::shared_ptr<Throttle> throttle;  // Paces reading the body; may be null.
+  bool wants_peer_address = false;     // Report the peer's address on success too.
   // If set, gets each new socket and returns the descriptor to use for it.
   std::function<int(int socket)> on_socket;
 
   // These fields describe the result.
   int curl_code = 0;
   int os_error = 0;
-  long proxy_status = 0;   // The answer to CONNECT.
+  long proxy_status = 0;   // The proxy's HTTP status for CONNECT.
   int handshakes = 0;      // The number of TLS handshakes that have begun.
   int socket_error = 0;    // The errno of a socket that could not be had.
   long verify_result = 0;  // OpenSSL's X509_V_ERR_*.
   bool timed_out = false;  // The whole exchange timed out, not just connecting.
   bool stopped = false;
-  std::string detail;         // libcurl's own words.
+  std::string detail;         // libcurl's error message.
   std::string peer_address;   // The first address tried, such as "127.0.0.1:80".
   std::string local_address;  // The local address of the connection, if there was one.
 };

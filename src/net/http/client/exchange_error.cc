@@ -52,7 +52,7 @@ std::string text(const Exchange& exchange, const Url& url) {
     case CURLE_OPERATION_TIMEDOUT:
       if (exchange.timed_out) return "context deadline exceeded";
       return fmt::format("dial tcp {}: i/o timeout", exchange.peer_address);
-    case CURLE_OUT_OF_MEMORY:  // libcurl also reports this for long lines.
+    case CURLE_OUT_OF_MEMORY:  // libcurl also reports this for overlong header lines.
       return "a header of the answer is longer than 100 KiB, or memory is short";
     case CURLE_GOT_NOTHING:
       return "EOF";

@@ -207,8 +207,8 @@ bool HttpClient::State::has_credentials(const Chain& chain) const {
   return chain.url.has_user || options.basic_auth || options.authorization || tokens;
 }
 
-// Nothing is remembered that may be different next time: redirects, the address of a name, tokens,
-// and credentials from files.
+// A request isn't cached for reuse if it may differ next time: through redirects, name resolution,
+// tokens or credentials from files.
 void HttpClient::State::remember(const Chain& chain, Http1Request sent) {
   if (!RepeatedRequests::may_be_repeated(chain.request) || chain.first_url || sent.is_by_name)
     return;
@@ -299,7 +299,8 @@ Result<std::shared_ptr<Exchange>> HttpClient::State::make_exchange(const Chain& 
 Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Exchange> exchange,
                                           StopToken stop) {
   const std::string& host = chain->url.host;
-  const std::shared_ptr<CurlMulti> curl = multi;  // This handle has the exchange's certificates.
+  // Keep the libcurl handle that has this request's certificates.
+  const std::shared_ptr<CurlMulti> curl = multi;
   if (may_use_http2(*exchange, chain->url)) {
     if (!http2) http2 = Http2Client::create(strand, options.keep_alive);
     const std::shared_ptr<Http2Client> client = http2;
@@ -320,7 +321,7 @@ Task<Result<>> HttpClient::State::perform(const Chain* chain, std::shared_ptr<Ex
         co_return done.result;
       }
       servers.forget(host);
-      // The name may belong to another address by now.
+      // The host name may resolve to another address by now.
       const bool may_have_moved =
           request->is_by_name && !done.is_sent && done.result.error().kind() != ErrorKind::stopped;
       if (!may_have_moved) co_return done.result;

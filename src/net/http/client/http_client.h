@@ -48,7 +48,7 @@ struct Request {
   std::string url;
   std::string address;  // If set, the address to connect to instead of the URL's host.
   Headers headers;
-  std::string_view body;   // Borrowed until fetch() has returned.
+  std::string_view body;   // Must stay valid until fetch() returns.
   Duration timeout = 30s;  // Covers all from the OAuth2 token to the last byte; 0: no limit.
   // Limits the decoded response; a larger one fails (full). 0 means no limit with on_body, and
   // otherwise 512 MiB.
@@ -56,7 +56,7 @@ struct Request {
   // Truncates a response beyond `body_size_max` instead of failing. See expect_receipt().
   bool cuts_body = false;
   Decoding decoding = Decoding::gzip;
-  // A success may hold errors too, so the request's credentials are hidden in any answer.
+  // If true, a successful response may contain errors, so credentials are masked there too.
   bool success_has_errors = false;
   // Receives the decoded body instead of Response::body. It is cleared first and keeps its memory.
   // Borrowed until fetch() returns.
@@ -65,15 +65,15 @@ struct Request {
   // Response::body. An error ends the transfer and becomes fetch()'s. Called on the client's
   // strand; must not block.
   std::function<Result<>(std::string_view)> on_body;
-  // Gets how the (last) exchange went. Borrowed until fetch() has returned.
+  // Receives the trace of the last HTTP exchange. It is borrowed until fetch() has returned.
   ExchangeTrace* trace = nullptr;
   // Called once with the final head (status, headers), before any of the body.
   std::function<Result<>(const Response&)> on_head;
   // Decides when more of the body may be read; null means always.
   std::shared_ptr<Throttle> throttle;
 
-  // For deliveries, of which many are under way at once: the status counts even if the body has no
-  // end. `further_bytes` are for a receipt that comments on each item.
+  // For requests that send data, many at once: a long response is truncated, so its status still
+  // counts. `further_bytes` makes room for responses that report on each item.
   void expect_receipt(size_t further_bytes = 0) {
     body_size_max = std::min(body_size_max, (size_t{1} << 20) + further_bytes);
     cuts_body = true;

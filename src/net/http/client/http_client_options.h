@@ -24,11 +24,11 @@ struct TlsClientOptions {
   std::string key_file;
   std::string server_name;  // Replaces the URL's host in SNI and verification.
   bool insecure_skip_verify = false;
-  TlsVersion min_version = TlsVersion::unspecified;  // Unspecified: TLS 1.2.
-  TlsVersion max_version = TlsVersion::unspecified;  // Unspecified: the newest.
+  TlsVersion min_version = TlsVersion::unspecified;  // If unspecified, TLS 1.2 is the minimum.
+  TlsVersion max_version = TlsVersion::unspecified;  // Unspecified: the newest TLS version.
   // Trusts the system's CA certificates even if others are given, not only if there are none.
   bool includes_system_ca_certificates = false;
-  std::vector<std::string> cipher_suites;      // Go's names; empty: the library's choice.
+  std::vector<std::string> cipher_suites;      // Named as in Go; empty means the default.
   std::vector<std::string> curve_preferences;  // CurveP256, CurveP384, CurveP521, X25519.
 };
 
@@ -46,7 +46,7 @@ struct ProxyOptions {
   std::string url;                // Empty: no proxy.
   std::string no_proxy;           // Hosts, domains, addresses and networks that bypass the proxy.
   bool from_environment = false;  // Use HTTP_PROXY, HTTPS_PROXY and NO_PROXY instead.
-  Headers connect_headers;        // Sent with CONNECT only.
+  Headers connect_headers;        // Only sent in CONNECT requests to the proxy.
 };
 
 // Credentials in files are read for each request.

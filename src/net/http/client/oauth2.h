@@ -18,7 +18,7 @@ namespace alloy::net {
 class HttpClient;
 
 struct OAuth2Token {
-  std::string authorization;  // "Bearer abc".
+  std::string authorization;  // A header value such as "Bearer abc".
   SteadyTime expires = SteadyTime::max();
 };
 

@@ -1,6 +1,5 @@
-// Remembers the bytes of requests that are sent again and again, as those of scrapes are. Putting
-// them together takes longer than reading a small answer, because its code is never in the
-// processor's cache.
+// Caches the bytes of requests that are sent again and again, such as scrapes. Building one takes
+// longer than reading a small response, because that code is never in the CPU's cache.
 #pragma once
 
 #include <memory>

@@ -15,8 +15,8 @@ class Http1Connection : public std::enable_shared_from_this<Http1Connection> {
  public:
   Http1Connection(std::shared_ptr<ServerContext> context, std::shared_ptr<Transport> transport);
 
-  // Serves until either side has had enough. `initial` has been read already.
-  // Once `revoked` is stopped, the client only gets the plain answers that are under way.
+  // Serves until either side closes. `initial` has been read already. Once `revoked` is stopped,
+  // only the plain responses in progress are finished.
   Task<> run(std::string initial, StopToken revoked);
 
  private:

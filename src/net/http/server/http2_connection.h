@@ -16,8 +16,8 @@ class Http2Connection final : public http2::Session, public Http2Stream::Connect
   Http2Connection(std::shared_ptr<ServerContext> context, std::shared_ptr<SocketStream> socket,
                   AnyExecutor strand, TaskGroup& group);
 
-  // Serves until either side has had enough. `initial` has been read already.
-  // Once `revoked` is stopped, the client only gets the plain answers that are under way.
+  // Serves until either side closes the connection. `initial` has been read already. Once `revoked`
+  // is stopped, the client only gets the plain responses that are in progress.
   Task<> run(std::string initial, StopToken revoked);
 
   void post_consumed(int32_t stream_id, size_t size) override;
@@ -25,7 +25,7 @@ class Http2Connection final : public http2::Session, public Http2Stream::Connect
   void post_end(int32_t stream_id, Http2Stream::End end, Headers trailers) override;
 
  private:
-  // The connection's side of a stream.
+  // The state of an HTTP/2 stream on the connection's side, as opposed to the handler's.
   struct Served final : http2::Stream {
     ServerRequest request;  // The head as it comes in, field by field.
     std::shared_ptr<Http2Stream> shared;

@@ -1,4 +1,4 @@
-// One request on an HTTP/2 connection: where the connection's strand and the handler's meet.
+// One request on an HTTP/2 connection, shared between the connection's strand and the handler's.
 #pragma once
 
 #include <functional>
@@ -39,7 +39,7 @@ class Http2Stream : public std::enable_shared_from_this<Http2Stream> {
   StopSource stop;
 
   enum class Received : unsigned char { kept, dropped, too_large };
-  // Takes a piece of the body; too_large is said once, later pieces are dropped.
+  // Takes a piece of the body. It returns too_large only once, and drops all later pieces.
   Received receive(std::string_view piece);
   void receive_trailer(std::string name, std::string value);
   void receive_end();
@@ -48,7 +48,7 @@ class Http2Stream : public std::enable_shared_from_this<Http2Stream> {
   // Reports that `size` bytes of the response have been sent.
   void sent(size_t size);
 
-  // --- The handler's side. abandon_body() says that it will read no more data.
+  // --- Methods for the request handler. It calls abandon_body() when it will read no more.
   void abandon_body();
   void set_read_timeout(Duration timeout);
   Task<Result<std::string>> read();

@@ -24,9 +24,9 @@ enum class Rejection : unsigned char {
   too_many_connections,
   tls_handshake,    // This includes plain HTTP sent to a TLS port.
   malformed,        // Not HTTP, or HTTP that could be read in two ways.
-  head_too_large,   // Answered with status 431.
-  body_too_large,   // Answered with status 413.
-  head_timeout,     // Answered with status 408.
+  head_too_large,   // The headers are too large; answered with status 431.
+  body_too_large,   // The body exceeds its limit; status 413.
+  head_timeout,     // The headers came too slowly; answered with status 408.
   body_timeout,     // The body stopped flowing.
   write_timeout,    // The peer takes nothing of the answer.
   too_many_resets,  // HTTP/2 streams opened and cancelled over and over.
@@ -63,7 +63,7 @@ struct HttpServerOptions {
   Logger logger = {};  // Logs certificate files that fail to reload.
   unsigned connections_max = 10'000;
   unsigned streams_max = 250;        // HTTP/2 requests side by side on one connection.
-  size_t head_bytes_max = 64 << 10;  // Request line and headers.
+  size_t head_bytes_max = 64 << 10;  // The limit for the request line and headers.
   // The maximum size of a request's body as it is sent; 0 means no limit.
   uint64_t body_bytes_max = 256 << 20;
   Duration head_timeout = 30s;    // From the first byte of a request to the end of its head.

@@ -9,7 +9,7 @@
 
 namespace alloy::net {
 
-// The promise ends when the object is destroyed. Only one thread may use it at a time.
+// The reservation ends when the object is destroyed. Only one thread may use it at a time.
 class RequestMemory {
  public:
   virtual ~RequestMemory() = default;

@@ -22,7 +22,7 @@ struct ServerContext {
   // Large answers that wait for their clients share this much memory.
   static uint64_t unread_bytes_max();
   MemoryAllowance unread{unread_bytes_max()};
-  // Unusually long heads share this much until their requests end.
+  // Request heads above the usual size share one memory allowance until their requests end.
   static constexpr size_t usual_head_bytes = 8 << 10;
   MemoryAllowance long_heads{16 << 20};
 
@@ -30,13 +30,13 @@ struct ServerContext {
     int status = 0;
     std::string_view detail;
   };
-  // Takes the size that the head of a request has so far, and charges a long one to `share`.
+  // Checks the size of a request's headers so far, and charges large ones to `share`.
   std::optional<HeadRefusal> admit_head(size_t bytes, MemoryAllowance::Share& share);
   void reject(Rejection reason, std::string_view remote_address, std::string_view detail);
   void record(const RequestRecord& record);
 };
 
-// Calls the handler, come what may: exceptions become 500. Compresses the body if that is wanted.
+// Calls the handler and turns any exception into status 500. Compresses the body if that is wanted.
 Task<ServerResponse> call_handler(std::shared_ptr<ServerContext> context, ServerRequest request);
 
 // Lets a large answer leave in pieces, and charges it to `unread` until then. Returns 503 in its

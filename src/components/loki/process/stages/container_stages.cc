@@ -19,7 +19,7 @@ const TimeLayout& rfc3339() {
   return layout;
 }
 
-// "<time> stdout|stderr [P|F] <content>"
+// A parsed CRI line: "<time> stdout|stderr [P|F] <content>".
 struct CriLine {
   std::string_view time;
   std::string_view stream;
@@ -35,7 +35,8 @@ bool skip_blank(std::string_view& text) {
 
 std::optional<CriLine> parse_cri(std::string_view text) {
   CriLine line;
-  // Any space of Unicode ends the time. Decoding its ASCII too would cost a tenth of a pipeline.
+  // Any Unicode space ends the timestamp. ASCII is skipped undecoded, saving 10 % of a pipeline's
+  // CPU.
   auto size = static_cast<size_t>(
       std::ranges::find_if(text, [](char c) { return c <= ' ' || c > '~'; }) - text.begin());
   for (std::string_view rest = text.substr(size); !rest.empty(); size = text.size() - rest.size()) {
@@ -112,7 +113,7 @@ class CriStage final : public JoiningStage {
     // The joined line takes everything but its text from the last part.
     set_head(group, line, run);
     const std::string_view text = truncated(line.text, group.bytes());
-    // A part that is cut off whole has nothing to wait for.
+    // A part whose whole text was truncated away needn't hold back its batch's acknowledgement.
     const bool is_cut_off = parsed->is_partial && text.empty() && group.parts() > 0;
     append(group,
            {.text = text,
@@ -131,7 +132,7 @@ class CriStage final : public JoiningStage {
     flush(SteadyTime::max(), run);
   }
 
-  // Returns what is kept of a part that follows so many bytes.
+  // Truncates a line's part to the size limit, given that `before` bytes precede it.
   std::string_view truncated(std::string_view part, size_t before) {
     if (!arguments_.max_partial_line_size_truncate ||
         before + part.size() <= arguments_.max_partial_line_size)
@@ -198,7 +199,7 @@ class DockerStage final : public JoiningStage {
   bool read(std::string_view text, Scratch& scratch, std::span<JsonValue> values) const {
     if (!selection_.read(text, scratch, values)) return false;
     if (!values[0].is_null()) return true;
-    // Go takes any spelling of the names.
+    // Go matches JSON field names case-insensitively.
     const auto object = parse_json(text, scratch);
     if (!object || !object->is_object()) return false;
     for (const auto& [name, value] : object->as_object()) {
@@ -232,7 +233,7 @@ class SplitJsonStage final : public Stage {
     const auto text = source_.text(line, run);
     const auto elements = text ? split_json_array(*text) : std::nullopt;
     if (!elements) return pass_unmatched(line, run, text);
-    // The array is often among the extracted values, but a copy only points to their texts.
+    // A line's copy shares the texts of extracted values, such as the array, so they don't count.
     size_t copy_bytes = bytes_of(line.labels.get()) + bytes_of(line.metadata);
     line.extracted.for_each([&](std::string_view name, const ExtractedValue&) {
       copy_bytes += sizeof(Label) + name.size();
@@ -243,7 +244,7 @@ class SplitJsonStage final : public Stage {
       try {
         pass_element((*elements)[i], later, line, run);
       } catch (const MemoryCeiling::Reached&) {
-        run.too_costly += later;  // The ceiling's owner counts the current element.
+        run.too_costly += later;  // The code that set the limit counts this element.
         throw;
       }
     }

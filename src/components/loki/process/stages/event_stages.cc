@@ -97,11 +97,11 @@ class WindowsEventStage final : public Stage {
       std::string name(part.substr(0, colon));
       std::string value(part.substr(colon + 1));
       if (value.empty()) {
-        // The title of the section.
+        // A name without a value on the first line is the section's title.
         if (is_first) prefix = name;
         continue;
       }
-      // Lines without a name go on with the value.
+      // Lines without a "name:" continue the previous value.
       while (i < lines.size() && !lines[i].empty() && !lines[i].contains(':')) {
         value += ",";
         value += lines[i++];

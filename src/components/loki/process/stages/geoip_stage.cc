@@ -1,4 +1,4 @@
-// Records become extracted values: those of the kind of database, and those of custom paths.
+// stage.geoip extracts a database record's standard fields, and those at custom paths.
 #include "components/loki/process/stages/geoip_stage.h"
 
 #include "signals/geoip_database.h"

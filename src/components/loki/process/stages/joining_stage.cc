@@ -24,8 +24,8 @@ JoiningStage::PartSource JoiningStage::source_of(const Line& line, const Run& ru
           {run.series_uid, this}};
 }
 
-// Parts of one line keep one key even if the file's labels change. Otherwise the rest would pass
-// alone, and the next run would join the beginning to another line.
+// A line's parts keep one key even if the file's labels change. Otherwise its rest would be sent
+// alone, and after a restart its beginning would be joined to another line.
 uint64_t JoiningStage::key_of(const Line& line, const Run& run) {
   const uint64_t key = line.labels.hash();
   if (joiner_.find(key) != nullptr) return key;
@@ -33,8 +33,8 @@ uint64_t JoiningStage::key_of(const Line& line, const Run& run) {
   if (part.log == nullptr) return key;
   for (const auto& [former, group] : joiner_.groups()) {
     const PartSource& first = group.head.first_part;
-    // If the source's labels and the stage are unchanged, different labels come from the line's
-    // text, and tell its writers apart.
+    // If the source's labels and the stage are unchanged, differing labels were extracted from the
+    // lines, and so identify different writers.
     if (first.log == part.log && first.stream == part.stream && first.labels != part.labels)
       return former;
   }

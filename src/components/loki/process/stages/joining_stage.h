@@ -19,14 +19,15 @@ class JoiningStage : public Stage {
   void take_over(JoiningStage& former) { joiner_.take_over(former.joiner_); }
 
  protected:
-  // Says where a part has come from, and what has made its labels.
+  // Identifies the log that a partial line came from, and the origin of its labels.
   struct PartSource {
     std::shared_ptr<const void> log;
     uint64_t stream = 0;  // A hash of the label `stream` and the path to this stage.
     std::pair<uint64_t, const Stage*> labels = {};
   };
   struct Head {
-    std::unique_ptr<HeldLine> line;  // The joined line takes all but its text from this line.
+    // The joined line inherits everything but the text from this line.
+    std::unique_ptr<HeldLine> line;
     PartSource first_part;
   };
   // The key is the hash of the labels.
@@ -40,7 +41,7 @@ class JoiningStage : public Stage {
   void set_head(Joiner::Group& group, Line& line, Run& run);
   // Appends a part. If that fills the group, it is passed on as a piece of its line.
   void append(Joiner::Group& group, const Joiner::Part& part, Run& run);
-  // Passes on what the group has, if anything.
+  // Passes the group's joined text to the next stage, if there is any.
   void release(Joiner::Group& group, Run& run);
   // Is called with each joined line before it is passed on.
   virtual void complete(Line&) {}

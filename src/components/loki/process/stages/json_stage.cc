@@ -76,7 +76,7 @@ class JsonStage final : public Stage {
     bool has_failed = false;
     for (const auto& [id, path] : expressions_) {
       if (run.budget.is_exceeded()) break;
-      // An expression that fails leaves what was there.
+      // An expression that fails leaves the extracted value unchanged.
       const auto found = path.search(*value, run.scratch);
       if (found) line.extracted.set(id, simplified(*found, run));
       has_failed |= !found;

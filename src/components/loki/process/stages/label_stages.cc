@@ -1,4 +1,4 @@
-// Labels of lines.
+// Implements the stages that change the labels of lines.
 #include "components/loki/process/stages/label_stages.h"
 
 #include <algorithm>

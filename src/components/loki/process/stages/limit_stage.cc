@@ -31,7 +31,7 @@ class TokenBucket {
   SteadyTime next(SteadyTime now) {
     refill(now);
     const double missing = std::max(0.0, 1 - tokens_);
-    // A little later than exactly, so that rounding never makes it too early.
+    // An extra microsecond keeps rounding from making the time too early.
     const double seconds = std::min(missing / rate_, 3600.0 * 24) + 1e-6;
     return now + std::chrono::nanoseconds(static_cast<int64_t>(seconds * 1e9));
   }
@@ -106,7 +106,7 @@ class DroppingLimitStage final : public Stage {
   TokenBucket bucket_;
   std::unordered_map<size_t, TokenBucket> present_;
   std::unordered_map<size_t, TokenBucket> earlier_;
-  std::unordered_set<std::string> counted_;  // The values that have a counter.
+  std::unordered_set<std::string> counted_;  // Label values that have a drop counter.
   MetricRegistry& metrics_;
   Counter* counter_ = nullptr;
 };
@@ -135,7 +135,7 @@ class WaitingLimitStage final : public Stage {
       Suspects suspects = std::move(held_.front().suspects);
       held_.pop_front();
       arrivals_.pop_front();
-      // A later stage may hold the line again.
+      // A later stage may delay the line too, and then needs its acknowledgements.
       const std::vector holds(run.released.begin() + before, run.released.end());
       run.origin = {.parts = holds};
       run.work_for(std::move(suspects), [&] { pass(*line, run); });
@@ -161,7 +161,7 @@ class WaitingLimitStage final : public Stage {
   TokenBucket bucket_;
   const NameTable& context_names_;
   std::deque<HeldLine> held_;
-  std::deque<SteadyTime> arrivals_;  // The held lines came at these times.
+  std::deque<SteadyTime> arrivals_;  // The arrival time of each line in `held_`.
   SteadyTime next_;
 };
 

@@ -34,13 +34,13 @@ class LuhnStage final : public Stage {
   }
 
  private:
-  // Digits, perhaps with delimiters between and behind them.
+  // A number in a line: digits, perhaps with delimiters between and after them.
   struct Number {
     std::string digits;
     const char* start = nullptr;
     const char* digits_end = nullptr;
     const char* end = nullptr;
-    std::string_view trailing;  // The last delimiter, if it stands at the end.
+    std::string_view trailing;  // The delimiter that ends the digits, if any.
   };
 
   // The matches of `skip_regex` in a line, which are only searched when they are needed.

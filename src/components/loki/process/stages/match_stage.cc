@@ -1,4 +1,4 @@
-// stage.match: other stages for the lines that a selector matches, or the end of these lines.
+// stage.match: runs nested stages on the lines that match a selector, or drops those lines.
 #include "base/error_context.h"
 #include "components/loki/process/pipeline.h"
 #include "signals/log_selector.h"

@@ -1,4 +1,4 @@
-// Structured metadata of lines.
+// The stages that work on the structured metadata of log lines.
 #include <algorithm>
 
 #include "base/text.h"

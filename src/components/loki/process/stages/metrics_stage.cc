@@ -144,7 +144,7 @@ struct CustomMetrics::State {
     return &metric.series.emplace(key, std::move(series)).first->second;
   }
 
-  // A component with few series keeps working beside one that has taken all the room.
+  // A component with few series keeps working when another has used up the shared size limit.
   bool take_room(Series& series) REQUIRES(mutex) {
     if (!room.take(series.share)) return false;
     if (shown_bytes + series.share.bytes <= unshared_bytes_max) series.own_page_bytes = 0;
@@ -177,7 +177,7 @@ struct CustomMetrics::State {
   Mutex mutex;
   std::list<Metric> metrics GUARDED_BY(mutex);
   PageRoom room GUARDED_BY(mutex);
-  OwnPageRoom* const own_page;  // Null if the component runs without a program.
+  OwnPageRoom* const own_page;  // Null if the OwnPageRoom service is missing.
   const MetricLabels added;  // The runtime adds labels of these names and this size to each line.
   size_t shown_bytes GUARDED_BY(mutex) = 0;
   int64_t swept_at GUARDED_BY(mutex) = 0;
@@ -246,7 +246,7 @@ struct MetricPlan {
   std::string name;
   std::shared_ptr<CustomMetrics::Metric> metric;
   NameId source;
-  std::string wanted;  // If it is empty, any value matches.
+  std::string wanted;  // The value to match; empty matches any value.
   Action action = Action::increase;
   bool matches_all = false;
   bool counts_bytes = false;
@@ -304,7 +304,7 @@ class MetricsStage final : public Stage {
 
   const std::vector<MetricPlan> plans_;
   CustomMetrics& metrics_;
-  std::optional<ExtractedValue> unusable_;  // An unusable value of the current line.
+  std::optional<ExtractedValue> unusable_;  // A value of the line that no metric can use.
 };
 
 Action action_of(std::string_view action) {

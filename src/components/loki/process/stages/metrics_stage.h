@@ -112,7 +112,7 @@ class CustomMetrics {
   struct Series {
     MetricLabels labels;
     PageRoom::Share share;
-    size_t own_page_bytes = 0;  // The bytes reserved in the OwnPageRoom.
+    size_t own_page_bytes = 0;  // Bytes reserved on the program's /metrics page.
     double value = 0;           // The sum, for histograms.
     std::vector<uint64_t> counts;
     int64_t changed_at = 0;

@@ -1,4 +1,4 @@
-// logfmt, regular expressions, patterns.
+// Implements the stages that parse lines with logfmt, regular expressions and patterns.
 #include "components/loki/process/stages/parser_stages.h"
 
 #include <algorithm>

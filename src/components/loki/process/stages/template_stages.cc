@@ -10,7 +10,7 @@
 namespace alloy::loki::process {
 namespace {
 
-// A stage reuses the room of a text up to this size. Nothing would ever free a larger one.
+// A stage reuses its text buffer only up to this size, since it would never be freed.
 constexpr size_t kept_text_bytes_max = 16 << 10;
 
 // Gives a template access to a line.
@@ -115,7 +115,7 @@ class ReplaceStage final : public Stage {
   }
 
  private:
-  // Maps the texts of groups to their replacements.
+  // Maps the text of each capture group to its replacement.
   using Replaced = std::map<std::string_view, std::string_view>;
 
   // The later stages run within pass(), so no copy of the line may be alive then.
@@ -144,7 +144,7 @@ class ReplaceStage final : public Stage {
     }
   }
 
-  // False if nothing matched, or the template failed.
+  // Replaces the matches in `text`. Returns false if nothing matched or the template failed.
   bool replace(std::string_view text, const Line& line, Run& run, Replaced& replaced,
                std::vector<std::string_view>& first, std::string& result) const {
     if (text.data() == nullptr) text = "";

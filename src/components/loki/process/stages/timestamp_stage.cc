@@ -1,5 +1,5 @@
-// Formats are taken apart once. The last time of each stream is remembered, so that lines keep
-// their order where times fail or repeat.
+// stage.timestamp parses its formats once. It remembers each stream's last timestamp, so that lines
+// keep their order when timestamps fail to parse or repeat.
 #include "components/loki/process/stages/timestamp_stage.h"
 
 #include <cmath>
@@ -19,7 +19,7 @@ constexpr size_t streams_max = 10'000;
 constexpr int64_t ahead_max_seconds = int64_t{7} * 86400;
 constexpr int64_t years_max = 10;  // Leap days are up to eight years apart.
 
-// Numbers since 1970, in some unit; those that are too large wrap around, as in Grafana Alloy.
+// Converts a Unix time in `unit` to nanoseconds. Overflows wrap around, as in Grafana Alloy.
 std::optional<int64_t> scaled(std::string_view text, int64_t unit, bool& has_wrapped) {
   const auto number = parse_integer(text);
   if (!number) return std::nullopt;

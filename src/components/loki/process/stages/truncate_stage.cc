@@ -42,7 +42,7 @@ class TruncateStage final : public Stage {
     pass(line, run);
   }
 
-  // The kinds of what was cut, also by earlier stages, are an extracted value: "label,line".
+  // Lists what this and earlier stages truncated in an extracted value, such as "label,line".
   void note_cut(Line& line, Run& run) {
     const ExtractedValue& before = line.extracted[truncated_];
     if (before.is_text()) {

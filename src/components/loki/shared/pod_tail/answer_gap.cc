@@ -23,9 +23,9 @@ AnswerGap find_gap(const LateAnswer& answer, const ContainerRuns& runs) {
   const auto ended_ns = is_previous ? runs.previous_ended_ns : runs.ended_ns;
   const bool is_empty = answer.first_ns == no_line_ns;
   if (answer.follows_end && (is_previous || runs.has_stopped || is_empty)) {
-    // The kubelet may serve the next run before the pod's status tells of it.
+    // The kubelet may serve a restarted container's log before the pod's status shows the restart.
     if (is_empty) {
-      // The run's lines were rotated away. A file is unread if it had time for a second rotation.
+      // The log was rotated away. A file was missed if there was time for a second rotation.
       const bool had_lines = answer.position_ns >= started_ns;
       return had_lines && ended_ns && (answer.is_previous || !runs.is_about_to_run) &&
                      is_after(*ended_ns, answer.position_ns, file_life_min - rounding)

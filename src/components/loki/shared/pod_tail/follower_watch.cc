@@ -12,7 +12,7 @@ constexpr Duration silence_timeout_min = 1s;
 constexpr Duration silence_timeout_max = 10min;
 constexpr double silence_timeout_growth = 4;
 constexpr double silence_timeout_jitter = 0.2;
-// If each rotation silences the answer, the timeout returns to a multiple of the log's usual pause.
+// If each rotation stalls the response, the timeout resets to a multiple of the log's usual pause.
 constexpr Duration usual_timeout_min = 6s;
 constexpr int usual_pauses = 3;
 constexpr int usual_weight = 16;
@@ -50,8 +50,9 @@ Task<> FollowerWatch::run(StopToken stop) {
   }
 }
 
-// The later parts of a long line have times that the answer doesn't show. So a later time alone
-// proves nothing: the file has to grow during the silence, or to begin behind the position.
+// The later parts of a long line have timestamps that the response omits, so a later timestamp
+// alone proves nothing. The file must grow while the response is silent, or begin after our
+// position.
 Task<bool> FollowerWatch::is_stuck(StopToken stop) {
   const uint64_t bytes = bytes_;
   const SteadyTime asked = clock_.steady();
@@ -102,8 +103,8 @@ void FollowerWatch::end_wait(size_t new_bytes) {
         (std::max(usual_pauses * wait, usual_timeout_min) - silence_timeout_) / usual_weight;
 }
 
-// A skipped file shows as a gap between two timestamps. The gap is harmless if the reader has
-// waited through it with an answer that had caught up: the container was just silent.
+// A skipped file shows as a gap between two timestamps. The gap is harmless if the reader was up to
+// date and connected throughout it: the container was just silent.
 std::optional<int64_t> FollowerWatch::find_suspect(std::span<const PodLogLine> lines) {
   std::optional<int64_t> suspect_ns;
   latest_ns_ = std::max(latest_ns_, reader_.first_ns().value_or(0));

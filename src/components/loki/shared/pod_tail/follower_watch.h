@@ -27,7 +27,7 @@ class FollowerWatch {
   struct Server {
     std::function<Task<std::optional<int64_t>>(FileLine, StopToken)> time_of;
     std::function<bool()> misses_rotation;
-    std::function<void()> on_empty;  // Both the answer and the file are empty.
+    std::function<void()> on_empty;  // Called if both the response and the log file are empty.
   };
   FollowerWatch(Clock& clock, const PodLogReader& reader, Server server)
       : clock_(clock), reader_(reader), server_(std::move(server)) {}
@@ -36,13 +36,13 @@ class FollowerWatch {
   Task<> run(StopToken stop);
   // The token is stopped when only a new request can get further lines.
   StopToken stuck() const { return stuck_.get_token(); }
-  // If the answer is stuck at a file's end, returns until when the next file is the current one.
+  // If the stream is stuck at a rotated file's end, returns the earliest time of the next rotation.
   std::optional<SteadyTime> next_file_until() const { return next_file_until_; }
 
-  // Only the time in which the reader waits for the server is silence.
+  // Only the time between these two calls, while the reader waits, counts as the server's silence.
   void begin_wait(size_t open_bytes);
   void end_wait(size_t new_bytes);
-  // Call it with all lines. Returns the time of one in front of which a file may be missing.
+  // Must be given all lines. Returns the time of a line before which a log file may be missing.
   std::optional<int64_t> find_suspect(std::span<const PodLogLine> lines);
   Task<bool> has_skipped_file(int64_t suspect_ns, StopToken stop);
 
@@ -62,8 +62,8 @@ class FollowerWatch {
   Duration silence_timeout_ = 8s;
   uint64_t bytes_ = 0;
   bool is_within_line_ = false;
-  bool has_caught_up_ = false;        // The answer has been at the end of the current file.
-  std::optional<int64_t> probed_ns_;  // The file's last time at an earlier probe in this silence.
+  bool has_caught_up_ = false;        // The response has reached the end of the log file.
+  std::optional<int64_t> probed_ns_;  // The log's last timestamp, probed in this silence.
   std::optional<SteadyTime> next_file_until_;
   StopSource first_bytes_;
   StopSource stuck_;

@@ -11,7 +11,7 @@ class LogVolume {
  public:
   explicit LogVolume(WallTime begin) : begin_(begin) {}
 
-  // Lines from before the beginning don't count: a node that takes over reads those at full speed.
+  // Lines older than `begin` don't count, since a node that takes over reads them at full speed.
   void add(WallTime written, size_t bytes) {
     if (written >= begin_) bytes_ += bytes;
   }

@@ -66,7 +66,7 @@ size_t PodLogReader::read(std::string_view text, Part part, int64_t now_ns,
     const bool is_last_text = end == std::string_view::npos || end + 1 == text.size();
     if (is_last_text && !continues_ && text.size() - begin <= line_bytes_max &&
         !time_of_line(text.substr(begin))) {
-      // A last text without a time is a server error, unless more data follows it.
+      // Trailing text without a timestamp is a server error, unless more data follows it.
       if (part != Part::last) break;
       server_error_ = trim(text.substr(begin));
       return text.size();
@@ -111,7 +111,7 @@ void PodLogReader::begin_line(std::string_view line, int64_t now_ns) {
   if (!time) {
     // If a line began before the requested time, the kubelet sends its rest without a timestamp.
     const bool is_known = replayed_until_ && (is_first || replayed_until_->lines_at_last > 0);
-    // Only the server's times move the position.
+    // A line without a timestamp gets the current time, but doesn't move the read position.
     if (!is_known) line_ns_ = now_ns;
     if (is_whole_log_) untimed_ns_ = now_ns;
     return;
@@ -146,7 +146,7 @@ void PodLogReader::note_file_start(std::string_view line, int64_t time_ns) {
     file_starts_.push_back(hash());
     return;
   }
-  // Equal lines may share the latest time, and a repetition may contain further pauses.
+  // Equal lines may share the latest timestamp, and replayed lines may contain further pauses.
   const bool is_replaying = replayed_until_ && replayed_until_->lines_at_last > 0;
   if (time_ns < position_.last_ns && !is_replaying &&
       std::ranges::find(file_starts_, hash()) != file_starts_.end())

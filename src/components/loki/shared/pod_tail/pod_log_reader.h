@@ -1,5 +1,5 @@
-// Takes what the API server sends of a container's log apart: each line begins with its time. When
-// a log is read again from the second where it was left, leaves out what went on before.
+// Splits a container's log from the API server into lines, each of which begins with its time. When
+// reading resumes at the second where it stopped, lines that were already sent are skipped.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct PodLogPosition {
   int64_t last_ns = 0;
   uint64_t lines_at_last = 0;
   size_t open_bytes = 0;     // The length of the last line if it had no newline yet.
-  uint64_t older_lines = 0;  // The number of older lines that followed the latest ones.
+  uint64_t older_lines = 0;  // Lines with earlier timestamps that came after those at `last_ns`.
 
   bool operator==(const PodLogPosition&) const = default;
 };
@@ -48,8 +48,8 @@ class PodLogReader {
     if (from.last_ns != 0) replayed_until_ = from;
   }
 
-  // Says whether more data follows. With `overdue` it does, but an unfinished line must be passed
-  // on.
+  // Says whether more log data follows. `overdue` means that more follows, but an unfinished line
+  // must be passed on now.
   enum class Part : unsigned char { more_to_come, overdue, last };
   // Adds the lines of `text`, which is borrowed; returns how many bytes of it are used up. The rest
   // comes again in front of the next part. `now_ns` is the time of lines that have none.
@@ -61,7 +61,8 @@ class PodLogReader {
   std::optional<int64_t> first_ns() const { return first_ns_; }
   // Returns the number of lines that were dropped because they are much older than a previous one.
   uint64_t take_dropped() { return std::exchange(dropped_, 0); }
-  // Tells once that the answer began behind the position, without the line that was read last.
+  // Returns true, once, if the response began after the stored position and lacked the last read
+  // line.
   bool take_gap() { return std::exchange(has_gap_, false); }
   // The kubelet reports some errors with the status 200, as a last text without a time. This
   // returns that text, or an empty one.

@@ -15,7 +15,7 @@ namespace alloy::loki {
 Result<bool> has_container_ended(std::string_view pod_json, std::string_view container,
                                  std::string_view uid, WallTime now);
 
-// The runs of a container.
+// A container's restart count, and the times of its current and previous execution.
 struct ContainerRuns {
   int64_t restart_count = 0;
   bool is_about_to_run = false;  // The container may begin to log at any moment.
@@ -24,7 +24,7 @@ struct ContainerRuns {
   std::optional<int64_t> previous_started_ns = std::nullopt;
   std::optional<int64_t> previous_ended_ns = std::nullopt;
   bool has_stopped = false;  // The latest run has ended, so its log is complete.
-  // While it waits for a restart, the kubelet serves its latest run as the previous one too.
+  // While a container awaits its restart, the kubelet also serves its latest log as "previous".
   int64_t previous_run = -1;
   bool has_status = false;
   bool is_static = false;  // The API server only has a mirror of the pod.
@@ -34,7 +34,7 @@ struct ContainerRuns {
 std::optional<ContainerRuns> read_container_runs(std::string_view pod_json,
                                                  std::string_view container);
 
-// Tells whether the pod that has a name now isn't the one with this uid.
+// Tells whether the pod in the JSON is another pod than the one with this uid.
 bool is_another_pod(std::string_view pod_json, std::string_view uid);
 
 }  // namespace alloy::loki

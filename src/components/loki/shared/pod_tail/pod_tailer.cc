@@ -52,9 +52,9 @@ struct PodTailer::Answer {
   PodLogReader reader;
   FollowerWatch watch;
   WallTime asked;
-  bool is_next_file;  // The last answer was stuck, and no file can have come in between.
+  bool is_next_file;  // The last response stalled, and no log file was skipped since.
   bool has_begun = false;
-  std::optional<bool> is_of_later_run = std::nullopt;  // The answer's first timestamp decides.
+  std::optional<bool> is_of_later_run = std::nullopt;  // Decided by the response's first timestamp.
   std::string rest = {};                               // The unfinished last line.
 };
 
@@ -101,7 +101,7 @@ Task<> PodTailer::run(StopToken stop) {
   leaving.spawn(await_leaving(reading));
   co_await follow(reading.get_token());
   environment_.health.recover(this);
-  // The container still runs, so its target may come back for the whole line.
+  // Keep the unfinished line a while: the container still runs, and its target may return.
   if (held_ && reading.stop_requested())
     co_await environment_.clock.sleep(*due_ - environment_.clock.steady(), stop);
   if (!stop.stop_requested()) co_await let_go(stop);
@@ -158,7 +158,7 @@ Task<> PodTailer::follow(StopToken stop) {
     co_await environment_.clock.sleep(limit_pause(backoff.next()), pausing.token());
     if (!is_last && !stop.stop_requested()) name = co_await look_up_name(stop);
     if (name == Name::free) environment_.health.recover(this);
-    // The last read can't wait for an answer, and a repeated line is better than a lost one.
+    // The final read can't wait for the pod lookup, and a repeated line is better than a lost one.
     if (name == Name::unknown && finishing_.stop_requested()) name = Name::ours;
   }
 }
@@ -173,14 +173,14 @@ Duration PodTailer::limit_pause(Duration pause) {
   return due_ ? std::min<Duration>(pause, *due_ - now) : pause;
 }
 
-// Reads what the run before the current one wrote after the position. The kubelet keeps no others.
+// Reads the previous container run's lines after the position. The kubelet keeps no older runs.
 Task<> PodTailer::catch_up(StopToken stop) {
   const int64_t current = runs_->restart_count;
   const int64_t previous = runs_->previous_run;
   if (progress_ && progress_->run == current) co_return;
   // The restart count may be reset when the node restarts.
   if (current <= (progress_ ? progress_->run : 0)) co_return set_progress({.run = current});
-  // A position that doesn't name its run is no evidence of a loss.
+  // A saved position without a restart count doesn't prove that a container's logs were missed.
   const RunProgress from = progress_.value_or(RunProgress{previous, position_.has_value()});
   const bool is_read = from.run == previous && from.is_whole;
   expects_position_ = !progress_ || (from.run == previous && !from.is_whole);
@@ -191,7 +191,7 @@ Task<> PodTailer::catch_up(StopToken stop) {
   }
   // Extend the held line's deadline, which would otherwise cut off the next answer.
   if (held_) due_ = environment_.clock.steady() + open_line_wait;
-  // The current run waits meanwhile, since it would move the position past these lines.
+  // The current container's log waits, since reading it would move the position past these lines.
   auto read = co_await tail(Run::previous, stop);
   for (Duration pause = 250ms; !read && !is_answer_final_ && pause <= 4s; pause *= 2) {
     if (co_await environment_.clock.sleep(pause, stop) != Wake::elapsed) co_return;
@@ -204,8 +204,8 @@ Task<> PodTailer::catch_up(StopToken stop) {
   logger_.warn("could not read the log of the previous run", {{"err", read.error()}});
 }
 
-// Where the pod could never be read, its log is tried anyway. Otherwise the log may be that of
-// another pod with this name.
+// If the Pod object was never readable, its log is requested anyway. Otherwise a failed lookup
+// matters, as the log may belong to a new pod with the same name.
 Task<PodTailer::Name> PodTailer::look_up_name(StopToken stop) {
   const auto pod = co_await fetch_pod(std::move(stop));
   if (!pod && runs_ && pod.error().kind() != ErrorKind::not_found &&
@@ -283,7 +283,8 @@ Task<Result<>> PodTailer::tail(Run run, StopToken stop) {
   if (answer.is_of_later_run == true) co_return result;
   is_answer_final_ = (status == 200 && !is_cut_) || status == 400 || status == 404;
   if (status == 200 && progress_ && runs_) {
-    // An error text alone says nothing about the run, and a stopped run gets no more lines.
+    // An error text alone doesn't prove the log complete, and a stopped container writes no more
+    // lines.
     if (!is_cut_ && !stop.stop_requested() && (result || position_ != former))
       set_progress({.run = progress_->run, .is_whole = true});
     if (is_cut_ && run == Run::current && !runs_->has_stopped)
@@ -333,7 +334,8 @@ Task<Result<>> PodTailer::read(net::AnswerStream* stream, Answer* answer, StopTo
       !answer->watch.find_suspect(std::array{PodLogLine{held_->timestamp_ns, held_->text}}))
     next_line_ns_ = held_->timestamp_ns;
   if (!is_cut_ && reader.server_error().empty()) note_beginning(*answer, no_line_ns);
-  // The held line is only complete if the run was over. Otherwise it may end with an error text.
+  // The buffered line is only complete if the container had stopped; else it may end in an error
+  // text.
   if (!is_cut_ && (answer->run == Run::previous || !runs_ || runs_->has_stopped))
     co_await let_go(stop);
   if (!is_cut_ && !reader.server_error().empty()) co_return fail(reader.server_error());
@@ -353,9 +355,10 @@ Task<Result<>> PodTailer::hand_on(Answer* answer, PodLogReader::Part part, StopT
   *rest = used == 0 ? std::move(batch->text) : std::string(text.substr(used));
   note_losses(*answer);
   if (!batch->lines.empty()) {
-    // The server no longer has the line that is held.
+    // The server no longer has the unfinished line that is being held back.
     if (held_ && held_->timestamp_ns != batch->lines.front().timestamp_ns) co_await let_go(stop);
-    // More lines mean that the run wasn't read whole, unless the status says that it is over.
+    // More lines mean that the container's log wasn't finished, unless its status says it has
+    // stopped.
     if (progress_ && runs_ && !runs_->has_stopped) set_progress({.run = progress_->run});
     const auto suspect_ns = answer->watch.find_suspect(batch->lines);
     CO_TRY(co_await deliver(batch, reader->position(), stop));
@@ -382,7 +385,7 @@ Task<> PodTailer::hold(PodLogReader* reader, std::string rest, StopToken stop) {
   if (!held_) due_.reset();
 }
 
-// Passes on the line that is held. If more of it comes later, the position says what is new.
+// Sends the held incomplete line. If it grows later, the read position shows which part is new.
 Task<> PodTailer::let_go(StopToken stop) {
   if (!held_) co_return;
   const auto batch = std::make_shared<Batch>(held_->text);
@@ -401,7 +404,7 @@ void PodTailer::note_losses(Answer& answer) {
   answer.has_begun = true;
 }
 
-// The answer lacks the line that was read last.
+// Checks for lost lines if the response doesn't begin with the line that was read last.
 void PodTailer::note_beginning(Answer& answer, int64_t first_ns) {
   if (std::exchange(answer.has_begun, true) || !runs_ || first_ns == next_line_ns_) return;
   if (position_ ? position_->lines_at_last == 0 : settings_.tail_from_end) return;
@@ -467,7 +470,7 @@ void PodTailer::set_progress(RunProgress progress) {
 }
 
 void PodTailer::commit(const PodLogPosition& position) {
-  if (position.last_ns == 0) return;  // No line has had a time.
+  if (position.last_ns == 0) return;  // No line had a timestamp yet.
   position_ = position;
   save();
   report(WallTime(std::chrono::nanoseconds(position.last_ns)), "");
@@ -479,7 +482,7 @@ Task<bool> PodTailer::has_ended(StopToken stop) {
     logger_.warn("could not get pod info; will retry tailing", {{"err", pod.error()}});
     co_return false;
   }
-  // The answer may have been cut off, been about an earlier run, or ended in a rotated file.
+  // The response may have been cut off, covered an earlier container, or ended in a rotated file.
   const auto runs = read_container_runs(*pod, target_.container);
   const bool has_rest =
       is_cut_ ||

@@ -48,7 +48,7 @@ struct PodTailEnvironment {
 struct PodTailSettings {
   std::shared_ptr<kubernetes::ApiClient> client;
   bool tail_from_end = false;
-  // Set once it is known: before Kubernetes 1.29 a server doesn't notice that a log was rotated.
+  // Set once the server is known to predate Kubernetes 1.29, and so to miss log rotations.
   std::shared_ptr<std::atomic<bool>> misses_rotation = std::make_shared<std::atomic<bool>>(false);
   // Notified when the server has begun to send a log.
   std::shared_ptr<Event> opened = std::make_shared<Event>();
@@ -61,7 +61,7 @@ class PodTailer {
     WallTime last_entry{};  // The time of the last entry or error.
   };
 
-  // Finds out where to begin. Nobody has read a pod that was created after `unread_since_ns`.
+  // The tailer chooses its start position. Pods created after `unread_since_ns` count as unread.
   PodTailer(const PodTailEnvironment& environment, PodTailSettings settings, PodTarget target,
             SteadyTime wanted_since, std::optional<int64_t> unread_since_ns);
 
@@ -75,7 +75,7 @@ class PodTailer {
   const outgoing::ReaderRoute& route() const { return route_; }
   // Any thread may call this.
   Status status() const;
-  // Returns when the latest run that it knows began, or 0. From any thread.
+  // Returns the container's latest known start time, or 0. Any thread may call this.
   int64_t run_started_ns() const { return run_started_ns_; }
   // Returns the load for a cluster, once it has been measured. From any thread.
   std::optional<uint64_t> load();
@@ -89,7 +89,7 @@ class PodTailer {
     std::string text;
     PodLogPosition behind;
   };
-  // The first line of a run that the kubelet served before the pod's status had its start.
+  // A container run's first line, if the kubelet served it before the pod's status showed that run.
   struct EarlyLine {
     int64_t run = 0;
     int64_t timestamp_ns = 0;
@@ -133,28 +133,28 @@ class PodTailer {
   const PositionKey key_;
   const SeriesRef labels_;
   const SteadyTime began_;
-  const SteadyTime wanted_since_;  // This precedes `began_` after a wait for memory.
+  const SteadyTime wanted_since_;  // Earlier than `began_` if the tailer waited for memory.
   const Logger logger_;
   const std::optional<int64_t> unread_since_ns_;
   std::atomic<int64_t> run_started_ns_ = 0;
   outgoing::ReaderRoute route_{environment_.forwarder->route()};
   std::optional<PodLogPosition> position_;  // If unset, the log is read from its beginning.
-  std::optional<ContainerRuns> runs_;       // The runs, as of the last fetch of the pod.
+  std::optional<ContainerRuns> runs_;       // The container's restarts, as last fetched.
   std::optional<RunProgress> progress_;
   std::optional<EarlyLine> early_line_;
   bool expects_position_ = false;  // The previous run should have the line that was read last.
-  // Since the last pause: whether there were lines, a new run, or a connection that lasted.
+  // Set if, since the last backoff, lines came, the container restarted or a connection lasted.
   bool has_worked_ = false;
-  bool is_answer_final_ = false;               // The last request would get the same answer again.
-  std::optional<int64_t> counted_at_ns_;       // A gap behind this position has been counted.
+  bool is_answer_final_ = false;          // Repeating the last request would bring nothing new.
+  std::optional<int64_t> counted_at_ns_;  // A gap behind this position has been counted.
   std::optional<SteadyTime> next_file_until_;  // Copied from the last FollowerWatch.
-  bool is_cut_ = true;  // The end of the log that was read last hasn't been seen.
+  bool is_cut_ = true;                         // The last log wasn't read to its end.
   std::optional<HeldLine> held_;
-  // An open line with this time has followed the position, so a file that begins with it is no gap.
+  // The time of an unfinished line after the position. A file that begins with it has no gap.
   std::optional<int64_t> next_line_ns_;
   std::optional<SteadyTime> due_;  // The deadline of an unfinished line, across connections.
   Event left_;
-  StopSource finishing_;  // The container has stopped and is no target, so one request is left.
+  StopSource finishing_;  // The container has stopped and is no target: one request is left.
 
   mutable Mutex mutex_;
   Status status_ GUARDED_BY(mutex_);

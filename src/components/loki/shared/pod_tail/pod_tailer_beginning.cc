@@ -7,9 +7,9 @@
 namespace alloy::loki {
 namespace {
 
-// A container that is new to us is read from its previous run on, if that has ended so recently.
+// A new container's previous instance is read too, if it ended no longer ago than this.
 constexpr Duration crash_age_max = 60s;
-// A new mirror has no status until the kubelet's next report.
+// A static pod's new mirror pod has no status until the kubelet's next report.
 constexpr Duration status_wait = 30s;
 constexpr Duration status_pause = 300ms;
 constexpr Duration pod_timeout = 30s;
@@ -17,20 +17,20 @@ constexpr Duration pod_timeout = 30s;
 }  // namespace
 
 Task<PodTailer::Name> PodTailer::find_beginning(StopToken stop) {
-  // The container may have crashed already. Once its next run has moved the position, it is too
-  // late to ask for that log.
+  // The container may have crashed already. Once its restarted instance has moved the read
+  // position, it is too late to request the crashed one's log.
   Name first = co_await look_up_name(stop);
   if (!position_ && runs_ && runs_->is_static && environment_.has_namesake(target_))
     first = co_await continue_static_pod(stop);
-  // Targets that are written by hand may have any uid, and mean the pod with their name.
-  // They may have the labels of discovery that are needed, but the phase isn't one of those.
+  // Hand-written targets may have any uid, and mean the pod with their name. They may have the
+  // required discovery labels, but not the pod's phase, so that label identifies discovered ones.
   const bool is_discovered = target_.discovered.get("__meta_kubernetes_pod_uid") == target_.uid &&
                              !target_.discovered.get("__meta_kubernetes_pod_phase").empty();
   const int64_t recent_ns = (environment_.clock.wall() - crash_age_max - (began_ - wanted_since_))
                                 .time_since_epoch()
                                 .count();
   if (!position_ && runs_) {
-    // The age of a mirror says nothing about its containers.
+    // A static pod's mirror object says nothing about the age of its containers.
     if (unread_since_ns_ && runs_->pod_created_ns > unread_since_ns_ && !runs_->is_static) {
       set_progress({.run = 0});
     } else if (runs_->previous_ended_ns.value_or(0) < recent_ns) {
@@ -69,7 +69,7 @@ Task<bool> PodTailer::is_of_later_run(std::string first_time, StopToken stop) {
   const auto first_ns = kubernetes::parse_time(first_time);
   if (!runs_ || !first_ns || (position_ && *first_ns <= position_->last_ns)) co_return false;
   const auto pod = co_await fetch_pod(std::move(stop));
-  // A finishing tailer keeps this answer, since it makes no further request.
+  // A finishing tailer keeps the current response, since it makes no further request.
   if (!pod || is_another_pod(*pod, target_.uid) || finishing_.stop_requested()) co_return false;
   const auto runs = read_container_runs(*pod, target_.container);
   const bool is_later =
@@ -89,7 +89,7 @@ void PodTailer::check_early_line() {
   const LateAnswer answer{.position_ns = std::nullopt,
                           .first_ns = line.timestamp_ns,
                           .is_previous = line.run < runs_->restart_count};
-  // Without a position, the next answer is checked as the first one.
+  // Without a read position, the next response is checked as if it were the first.
   if (position_ && find_gap(answer, *runs_) != AnswerGap::none) count_unseen_start();
 }
 

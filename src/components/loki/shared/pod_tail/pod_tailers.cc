@@ -17,13 +17,13 @@ constexpr Duration version_retry = 30s;
 // or a resource may be wrong for a moment.
 constexpr Duration gone_timeout = 1h;
 constexpr Duration gone_interval = 10min;
-// Discovery usually names the containers of the last run within this time.
+// After a restart, discovery usually lists the previously read containers within this time.
 constexpr Duration discovery_wait = 3s;
 constexpr Duration look_timeout = 30s;
 // Targets that come later than this after the first one weren't missed because of a stop.
 constexpr Duration first_targets_wait = 1min;
-// An entry with this in front of a position's path says that the log is being read, and for
-// which destinations.
+// A position entry whose path has this prefix records that the log is being read, and for which
+// destinations.
 constexpr std::string_view open_prefix = "cursor-open:";
 
 PositionKey open_key(const PositionKey& key) {
@@ -141,7 +141,8 @@ void PodTailers::update(WantedPods wanted) {
 }
 
 Task<> PodTailers::run(StopToken stop) {
-  // Each new target changes the file. The time of a pod's creation is rounded down to seconds.
+  // Each new target touches the positions file. 1 s is taken off, as pod creation times are
+  // floored.
   const auto saved =
       co_await run_blocking(executor_.blocking(), [this] { return inspect(positions_path_); });
   if (saved) stopped_ns_ = saved->modified_ns - Duration(1s).count();
@@ -168,13 +169,14 @@ Task<> PodTailers::reconcile(StopToken stop) {
     tasks_.spawn(learn_version(settings_, asking_.get_token()));
   }
   const WantedPods wanted = wanted_;
-  wanted_.pending.reset();  // `wanted` keeps the targets pending until the readers match.
+  // The copy in `wanted` keeps the targets pending until readers are updated.
+  wanted_.pending.reset();
   std::map<Key, const PodTarget*> by_key;
   for (const PodTarget& target : wanted.own) by_key.emplace(target.position_key(), &target);
 
   co_await end_unwanted(by_key, wanted.elsewhere, restarts_all);
   if (stop.stop_requested()) co_return;
-  // This must come first, because targets whose labels have changed continue from the old position.
+  // Readers start before old positions are dropped, since relabelled targets continue from those.
   const auto kept = all_running();
   room_.begin(kept.size());
   for (const auto& [key, target] : by_key) {
@@ -208,7 +210,8 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
   for (const auto& [key, position] : environment_.positions->all()) {
     if (is_exact(key) || key.path.starts_with(open_prefix) || wanted.contains(key)) continue;
     if (elsewhere.contains(key.path)) {
-      // The runs that another node reads must not count as missed when the container comes back.
+      // Restarts whose logs another node reads must not count as missed when the container returns
+      // here.
       const auto stored = find_position(*environment_.positions, key);
       if (wanted_.has_peers && stored && stored->progress)
         store_position(*environment_.positions, key, {stored->position});
@@ -216,7 +219,7 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
     }
     const auto known = gone_.find(key);
     const SteadyTime since = known != gone_.end() ? known->second : now;
-    // A reader with other labels has taken the position over, unless it still waits for memory.
+    // A reader with other labels takes the path's position over, unless it still waits for memory.
     if (paths.contains(key.path) ? is_read(key.path) : now - since >= gone_timeout) {
       forget(key);
     } else {
@@ -226,7 +229,7 @@ void PodTailers::forget_gone(const std::map<Key, const PodTarget*>& wanted,
   gone_ = std::move(gone);
 }
 
-// Containers also become old while nothing changes.
+// Wakes up periodically, since entries of removed containers expire even if nothing changes.
 Task<> PodTailers::look_again(StopToken stop) {
   while (co_await environment_.clock.sleep(gone_interval, stop) == Wake::elapsed) changed_.notify();
 }
@@ -267,8 +270,8 @@ void PodTailers::start(const PodTarget& target, SteadyTime wanted_since, StopTok
   tasks_.spawn(follow(place.get(), std::move(stop)));
 }
 
-// Returns a time only once per container, and none in a cluster, where other nodes may have read
-// it.
+// Returns since when a container's log is unread, only once per container. In a cluster it returns
+// nothing, since other nodes may have read the log.
 std::optional<int64_t> PodTailers::take_unread_since(const PodTarget& target,
                                                      SteadyTime wanted_since) {
   if (!first_target_at_) first_target_at_ = wanted_since;
@@ -336,7 +339,7 @@ void PodTailers::forget(const Key& key) {
   environment_.positions->remove(open_key(key));
 }
 
-// No discovery may name a container that has ended during a stop, so its last target has to do.
+// Discovery may never report a container that ended during downtime, so its last target is used.
 Task<> PodTailers::finish_ended(std::vector<PodTarget> former, StopToken stop) {
   for (Backoff backoff(discovery_wait, 1min); !former.empty();) {
     if (co_await environment_.clock.sleep(backoff.next(), stop) != Wake::elapsed) break;
@@ -372,7 +375,7 @@ Task<bool> PodTailers::try_to_finish(PodTarget target, StopToken stop) {
         {{"target", target.id()}});
   } else {
     start(target, environment_.clock.steady(), stop);
-    changed_.notify();  // The next pass finds the tailer unwanted, and asks it to finish.
+    changed_.notify();  // The next reconciliation asks this unwanted tailer to finish.
   }
   co_return true;
 }

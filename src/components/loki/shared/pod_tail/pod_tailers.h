@@ -107,13 +107,13 @@ class PodTailers {
   StopSource asking_;                                      // Cancels the version request.
   WantedPods wanted_;
   bool has_known_any_ = false;      // Discovery has found containers since the start.
-  std::map<Key, SteadyTime> gone_;  // Positions that nobody wants, and since when.
+  std::map<Key, SteadyTime> gone_;  // Since when each position has had no target.
   TaskGroup tasks_;                 // Each tailer runs on its own strand.
   Event changed_;
   Event ended_;
 
   const std::string positions_path_;
-  std::optional<int64_t> stopped_ns_;  // No earlier run has seen a pod that was created later.
+  std::optional<int64_t> stopped_ns_;  // Pods created after this time are new since the last stop.
   std::optional<SteadyTime> first_target_at_;
   std::set<std::string> first_paths_;
 

@@ -12,7 +12,7 @@ namespace {
 constexpr int64_t nanoseconds_a_microsecond = 1000;
 constexpr std::string_view exact_prefix = "cursor-exact-";
 
-// The position may be followed by "in 3" or "after 3", with the number of the run.
+// The position may be followed by "in 3" or "after 3", where 3 is the container's restart count.
 std::optional<StoredPosition> parse_exact(std::string_view text) {
   const std::vector<std::string_view> words = split(text, ' ');
   const auto position = words.empty() ? std::nullopt : parse_exact_position(words[0]);
@@ -61,7 +61,7 @@ PositionKey exact_key(const PositionKey& key) {
 }
 
 bool is_exact(const PositionKey& key) {
-  // The path of any other position begins with "cursor-" too.
+  // The key of an exact position is a prefix plus an ordinary key, which begins with "cursor-".
   return key.path.starts_with(exact_prefix) &&
          key.path.substr(exact_prefix.size()).starts_with("cursor-");
 }

@@ -11,17 +11,17 @@ namespace alloy::loki {
 // All runs of the container before this one have been read, or counted as gaps.
 struct RunProgress {
   int64_t run = 0;        // The restart count of the current run.
-  bool is_whole = false;  // The run's log has been read to its end.
+  bool is_whole = false;  // That container's log was read to its end.
 
   bool operator==(const RunProgress&) const = default;
 };
 
 struct StoredPosition {
   PodLogPosition position;
-  std::optional<RunProgress> progress = std::nullopt;  // Earlier releases didn't store this.
+  std::optional<RunProgress> progress = std::nullopt;  // Unset in earlier releases' data.
 };
 
-// Also finds the position that the container has under other labels.
+// Returns the container's stored position, even if it was stored under other labels.
 std::optional<StoredPosition> find_position(const PositionsFile& positions, const PositionKey& key);
 void store_position(PositionsFile& positions, const PositionKey& key, const StoredPosition& stored);
 

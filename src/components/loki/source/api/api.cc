@@ -213,7 +213,7 @@ Api::Api(Options options)
   const auto raw = [reader = reader_, logger = logger(),
                     has_warned = std::make_shared<std::atomic<bool>>()](auto request,
                                                                         auto settings) {
-    // Grafana Alloy ignores the header here too, so following it would move users' lines.
+    // Grafana Alloy ignores X-Scope-OrgID here too, so honouring it would change users' tenants.
     if (request->headers.contains("X-Scope-OrgID") && !has_warned->exchange(true))
       logger.warn("raw lines ignore the header X-Scope-OrgID; set __tenant_id__ in labels");
     return Reader::raw(reader, std::move(request), std::move(settings));

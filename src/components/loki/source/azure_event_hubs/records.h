@@ -23,7 +23,7 @@ struct Record {
   std::optional<ResourceLog> log;  // Empty for a custom record.
 };
 
-// The records of a message. Fails when it is not of that form.
+// Returns the records of a message. Fails if the message doesn't have the expected form.
 Result<std::vector<Record>> parse_records(std::string_view message);
 
 }  // namespace alloy::loki::source_azure_event_hubs

@@ -209,7 +209,7 @@ PositionKey key_of_pulled(const Arguments& arguments) {
   return {"cursor-" + arguments.zone_id, "pulled"};
 }
 
-// The end of the next window; nothing if none was ever pulled.
+// Returns the end of the next time window to pull, or nothing before the first pull.
 std::optional<WallTime> Cloudflare::position_of(const Target& target) const {
   const auto text = positions_->get(target.key);
   int64_t ns = 0;

@@ -13,7 +13,7 @@ namespace alloy::loki::source_cloudflare {
 
 class PassedLines {
  public:
-  // Called before each attempt: the lines so far are expected to come again.
+  // Call this before each attempt, which is expected to repeat the lines passed on so far.
   void begin_attempt() {
     std::ranges::sort(passed_);
     expected_.clear();
@@ -22,7 +22,7 @@ class PassedLines {
       ++expected_.back().second;
     }
   }
-  // Tells whether to pass the line on. Lines with the same text count one by one.
+  // Tells whether a line hasn't been passed on yet. Each repeat of a text is counted separately.
   bool is_new(std::string_view text) {
     const size_t line = std::hash<std::string_view>()(text);
     const auto known = std::ranges::lower_bound(expected_, line, {}, &Expected::first);

@@ -31,8 +31,8 @@ bool remove_counted(LogLine& line, OutputPlace& known) {
   return true;
 }
 
-// Compares a line with the text that was held of its output when an answer broke off. Returns false
-// if the line doesn't repeat that, because the engine has deleted it.
+// Compares a line with the partial line buffered when a response broke off. Returns false if the
+// line doesn't repeat that text, because the Docker engine has deleted it.
 bool remove_repeated(LogLine& held, const LogLine& line) {
   if (held.text.empty() || line.timestamp_ns < held.timestamp_ns) return true;
   const bool is_repeated =
@@ -231,7 +231,7 @@ void ContainerTail::begin_check(LogStream::Form form, bool is_alive) {
                  });
 }
 
-// Returns nothing at the deadline, or when the answer is stuck and the next request is due.
+// Reads more of the response. Returns nothing at the deadline, or if it stalls and a retry is due.
 Task<Result<std::optional<std::string>>> ContainerTail::await_bytes(
     net::AnswerStream* stream, StreamRoom::Seat* seat, std::optional<SteadyTime> deadline,
     StopToken stop) {
@@ -265,7 +265,7 @@ Task<bool> ContainerTail::has_skipped_files(StopToken stop) {
   co_return verdict == FollowerCheck::Verdict::ask_again;
 }
 
-// An answer begins with the last known line, as long as the engine has that.
+// A response starts with the last line already read, as long as Docker still has that line.
 bool ContainerTail::begins_behind_place(const std::vector<LogLine>& lines) const {
   return !lines.empty() && !answer_->has_begun && place_.latest().timestamp_ns > 0 &&
          lines.front().timestamp_ns > place_.latest().timestamp_ns;
@@ -309,7 +309,7 @@ Task<Result<>> ContainerTail::follow(StopToken stop) {
   const std::string finished(state["FinishedAt"].text());
   latest_run_ = {std::string(state["StartedAt"].text()), &environment_.clock};
   CO_TRY(about->check());
-  about.reset();  // A log is followed for days.
+  about.reset();  // Freed now, since the log may be followed for days.
   // A stopped container whose log was read to the end has no new lines. The engine's clock and ours
   // need not agree.
   if (!is_alive && !finished.empty() && finished == end_read_) co_return Result<>();

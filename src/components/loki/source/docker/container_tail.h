@@ -53,7 +53,7 @@ class ContainerTail {
   // since discovery may be faster than the receivers. Otherwise, it stops reading at once.
   static Task<> leave(std::shared_ptr<ContainerTail> self, StopToken stop);
   bool is_leaving() const { return is_leaving_; }
-  // A rest is a part of the log that may be unread. It counts as a gap if it can't be fetched.
+  // Tells whether part of the log may be unread. That part counts as a gap if it can't be fetched.
   bool has_rest() const { return has_rest_; }
   void expect_rest() { has_rest_ = true; }
 
@@ -70,7 +70,7 @@ class ContainerTail {
 
  private:
   struct Batch;
-  // The state of one answer of the engine.
+  // The state of one log response from the Docker engine.
   struct Answer {
     LogStream log;
     Place skipped;  // The delivered lines that this response hasn't repeated yet.
@@ -80,7 +80,7 @@ class ContainerTail {
     bool has_begun = false;          // A whole line, or part of the last known line, was read.
     bool has_passed_latest = false;  // The latest delivered line, or a new line, was read.
 
-    // Removes what an earlier answer has delivered. Returns false if that is all of the line.
+    // Strips the text that an earlier response has delivered. Returns false if nothing is left.
     bool remove_known(LogLine& line);
     bool has_held() const { return !held[0].text.empty() || !held[1].text.empty(); }
   };
@@ -135,7 +135,7 @@ class ContainerTail {
   bool is_leaving_ = false;
   bool has_rest_ = false;
   bool is_given_up_ = false;  // The last attempts have all failed.
-  std::string end_read_;      // When the container ended, once its logs have been read after that.
+  std::string end_read_;      // The container's end time, once its logs were read after it.
   mutable Mutex mutex_;
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::string last_error_ GUARDED_BY(mutex_);

@@ -25,7 +25,7 @@ struct Arguments {
   std::vector<LogsReceiverPointer> forward_to;
   std::map<std::string, std::string> labels;
   RelabelRulesPointer relabel_rules;
-  // The block is always set. Being optional, it is shown even if it has only defaults.
+  // The block is always set; it is an optional only so that it is shown even with default values.
   std::optional<HttpClientArguments> client = HttpClientArguments();
   Duration refresh_interval = 1min;
 
@@ -272,7 +272,7 @@ Task<> Docker::reconcile() {
   containers_.begin(all_followed().size());
   for (const auto& [id, labels] : wanted) {
     if (find_followed(id) != nullptr || !containers_.admit(id)) continue;
-    // finish_ended() counts the gaps of the targets that the last run has stored.
+    // For targets stored before the restart, finish_ended() counts the unread logs instead.
     const bool has_rest = !settled.contains(id) && targets_->all_of(id).empty();
     begin(id, labels);
     if (has_rest) find_followed(id)->tail->expect_rest();
@@ -434,7 +434,8 @@ Task<> Docker::save_places(StopToken stop) {
   }
 }
 
-// After a kill, only its stored target names an ended container. save_places() reports failures.
+// Saves new targets at once: after a kill, nothing else would name a container that has ended.
+// Failures are reported by save_places().
 Task<> Docker::save_new_targets(StopToken stop) {
   while (co_await has_new_target_.wait(stop) != Wake::stopped)
     (void)co_await run_blocking(options().executor.blocking(), [this] { return targets_->save(); });

@@ -8,14 +8,14 @@ namespace {
 constexpr double slices_per_file = 16;
 constexpr int slivers_per_file = 256;
 constexpr double sliver_bytes_min = 4096;
-constexpr double bytes_per_nanosecond_max = 0.5;  // No engine writes a log faster.
+constexpr double bytes_per_nanosecond_max = 0.5;  // Docker never writes a log faster.
 constexpr Duration jitter_max = 50ms;
 constexpr Duration silence_max = 1s;
 // The engine decodes only the records that are asked for, so the cost follows the reader's lag.
 constexpr size_t record_counts[] = {16, 256, 4096, 65536, FollowerCheck::all_records};
 constexpr size_t answer_bytes_max = 8 << 20;
 constexpr Duration request_timeout = 30s;
-constexpr int rest_per_failed_time = 10;  // Probes that hang may only take a small share of time.
+constexpr int rest_per_failed_time = 10;  // Limits the share of time that hanging probes take.
 
 }  // namespace
 
@@ -50,7 +50,7 @@ Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string
                  status == 404 || status == 409 ? ErrorKind::not_found : ErrorKind::failed);
 }
 
-// A pause is suspect if it is long for the log's pace, or if the reader hasn't waited through it.
+// A time gap hints at lost lines if it is long for this log, or the reader didn't wait that long.
 void FollowerCheck::note_record(int64_t time_ns, size_t bytes) {
   if (latest_ns_ == 0) latest_ns_ = slice_began_ns_ = std::max<int64_t>(time_ns, 0);
   if (time_ns > latest_ns_) {
@@ -80,8 +80,8 @@ void FollowerCheck::note_record(int64_t time_ns, size_t bytes) {
   checks_silence_ = true;
 }
 
-// Early in a burst, the slices still contain the quiet time before it. So a pause also counts if a
-// quarter of a file fits into it at the latest pace. Similar pauses cost one probe per slice.
+// Early in a burst, the measured log rate is too low. So a pause also counts if a quarter of a file
+// could be written during it at the latest rate. Similar pauses cost one probe per time slice.
 bool FollowerCheck::interrupts_burst(Duration pause) {
   if (!last_sliver_ || pause / 2 <= interruption_) return false;
   const double slivers = std::min<double>(slivers_per_file, file_bytes_ / sliver_bytes_min);
@@ -106,7 +106,7 @@ Task<Result<std::vector<int64_t>>> FollowerCheck::probe(size_t records, int64_t 
   co_return times;
 }
 
-// The response is only abandoned if the engine still has the records before the pause's end.
+// A response with a gap is only abandoned if Docker still has the records before the gap's end.
 Task<FollowerCheck::Verdict> FollowerCheck::judge_pause(Pause pause, StopToken stop) {
   if (is_real(pause)) co_return Verdict::whole;
   for (const size_t records : record_counts) {
@@ -126,7 +126,7 @@ Task<FollowerCheck::Verdict> FollowerCheck::judge_pause(Pause pause, StopToken s
     if (!is_cut && real_times_.front() < pause.to_ns) co_return Verdict::ask_again;
   }
   if (is_removed_) co_return pause.is_likely_file ? Verdict::lost : Verdict::whole;
-  // A stop must not move the place past lines that the next start can fetch.
+  // At a stop, the read position must not skip lines that the next start can still fetch.
   co_return stop.stop_requested() ? Verdict::ask_again : Verdict::unknown;
 }
 

@@ -1,8 +1,8 @@
-// Finds out whether the engine leaves rotated files out of an answer that follows a log.
+// Detects whether the Docker engine skips rotated files when it streams a log with `follow`.
 //
-// Its follower goes from its file to the newest one, however many have come in between. Before
-// version 23, it may also miss a rotation and stay silent until the next one. Either leaves a
-// pause. An answer that doesn't follow has neither fault, so it shows whether the pause is real.
+// The engine jumps from its file to the newest one, skipping any in between. Before version 23,
+// it may also miss a rotation and stay silent until the next one. Both faults look like a pause
+// in the log. A request without `follow` has neither fault, so it shows whether a pause is real.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace alloy::loki::source_docker {
 
-// Returns the rising times of the records in an answer, or the first ones if it is large.
+// Returns the ascending timestamps of a response's log records, or the first ones if it is large.
 Task<Result<std::vector<int64_t>>> fetch_times(DockerEngine* engine, std::string path,
                                                LogStream::Form form, LatestRun run, StopToken stop);
 
@@ -33,15 +33,15 @@ class FollowerCheck {
   void note_wait(Duration wait) { waited_ += wait; }
   void note_record(int64_t time_ns, size_t bytes);
 
-  // With `lost`, a file is probably missing, and the container is removed. With `unknown`, the
-  // engine fails or has deleted that part. Either way, the open answer may be the only copy.
+  // With `lost`, a log file is probably missing, and the container is removed. With `unknown`,
+  // Docker fails or has deleted that part. Either way, the current response may be the only copy.
   enum class Verdict : unsigned char { whole, ask_again, lost, unknown };
   // Checks the records since the last call for gaps. Call it before passing them on.
   Task<Verdict> judge(StopToken stop);
   // Returns the time at which to call is_stuck() if the response stays silent.
   SteadyTime deadline(SteadyTime now) const;
   Task<bool> is_stuck(StopToken stop);
-  // The next answer's backlog reaches at least this far.
+  // Returns the time up to which the next response is known to have old log lines.
   int64_t backlog_ns() const { return std::max({backlog_ns_, latest_ns_, awaited_ns_}); }
 
  private:
@@ -70,13 +70,13 @@ class FollowerCheck {
   Duration probed_{};  // Time spent on probes instead of waiting, which excuses later pauses.
   SteadyTime retry_at_ = SteadyTime::min();
   int64_t oldest_ns_ = 0;  // The engine has deleted earlier records.
-  // The pace of the log is measured in slices, which are a fixed share of a file.
+  // The log's write rate is measured by timing slices, each a fixed share of a log file's size.
   int64_t slice_began_ns_ = 0;
   double slice_bytes_ = 0;
   std::optional<Duration> last_slice_;
   Sliver sliver_;
   std::optional<Duration> last_sliver_;
-  Duration interruption_{};  // The latest pause within a burst in this slice.
+  Duration interruption_{};  // The latest pause within a burst of lines.
   std::vector<Pause> suspects_;
   std::vector<int64_t> real_times_;
   bool checks_silence_ = true;

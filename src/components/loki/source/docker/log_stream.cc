@@ -23,7 +23,7 @@ constexpr Duration engine_clock_lead_max = 1min;
 constexpr JoinLimits line_limits = {.quiet_max = 60s, .age_max = 60s, .bytes_max = 1 << 20};
 // Docker 20.10 was seen to repeat 5,000 lines when it rotates its file.
 constexpr size_t recent_parts_max = 16384;
-// With a terminal, the engine writes its errors between the parts.
+// For a container with a terminal, Docker writes its own errors into the log stream.
 constexpr std::string_view engine_error = "Error grabbing logs: ";
 // Docker 20.10 may go back to the start of a new file of the driver `local` in the middle of a
 // record. Its file is intact, so the next answer has the whole line.
@@ -92,8 +92,8 @@ void LogStream::set_latest_run(const LatestRun& run) {
   clock_ = run.clock;
 }
 
-// Only the next run's first timestamp shows where a run's unterminated last line ends. Unlike a
-// time that the container has printed, it lies between the times of its neighbours.
+// A container's unterminated last line ends at the first timestamp after its restart. Unlike a time
+// that the container printed itself, that timestamp lies between those of its neighbours.
 size_t LogStream::next_part_size(std::string_view text) const {
   const size_t size = terminal_part_size(text, open_since());
   const std::string_view part = text.substr(0, size);
@@ -166,7 +166,7 @@ void LogStream::take_part(Output output, std::string_view part, std::vector<LogL
   if (timed && engine_ == Engine::old_follower && is_repeated(output, timed->timestamp_ns, part))
     return;
   if (timed && observer_) observer_(timed->timestamp_ns, part.size());
-  // The writer of the open line has ended without a line break.
+  // The process that wrote the unfinished line has exited without a line break.
   if (line && timed && !line->is_split) end_line(output, {}, lines);
   if (!line)
     line = OpenLine{.timestamp_ns = timed ? std::optional(timed->timestamp_ns) : std::nullopt};
@@ -210,8 +210,8 @@ void LogStream::end_line(Output output, std::string_view last, std::vector<LogLi
   lines.push_back(std::move(line));
 }
 
-// The engine repeats its parts in their order. An older time is not enough to show that, because
-// its clock may have been set back. Neither is an equal part of the open line, if it is periodic.
+// Detects line fragments that Docker sends again, in their original order. An older time isn't
+// proof, as the clock may have been set back, nor is equal text, as a line may repeat itself.
 bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_view part) {
   const size_t hash = std::hash<std::string_view>()(part) + static_cast<size_t>(output);
   if (repeats_left_ > 0 && recent_[recent_.size() - repeats_left_--] == hash) return true;
@@ -233,7 +233,7 @@ bool LogStream::is_repeated(Output output, int64_t timestamp_ns, std::string_vie
   const Duration step(timestamp_ns > last.timestamp_ns && last.timestamp_ns > 0
                           ? timestamp_ns - last.timestamp_ns
                           : 0);
-  // A slow log has no short steps. The coarse clock of Windows counts in units of 100 ns.
+  // Only a busy log reveals a fine clock. Windows' coarse clock counts in units of 100 ns.
   has_coarse_clock_ |= !is_continuation && timestamp_ns == last.timestamp_ns;
   has_fine_clock_ |= step < 500us && step % 1us != 0ns;
   has_nanoseconds_ |= step % 100ns != 0ns;
@@ -269,7 +269,7 @@ void LogStream::flush(SteadyTime now, std::vector<LogLine>& lines) {
 
 void LogStream::take_rest(std::vector<LogLine>& lines) {
   if (form_ == Form::terminal) {
-    // Without a line break, feed() hasn't looked for the ends of the parts.
+    // feed() only splits records at a line break, so one is added.
     unframed_ += '\n';
     for (std::string_view rest = unframed_; rest.size() > 1;) {
       const size_t size = std::min(next_part_size(rest), rest.size() - 1);

@@ -27,10 +27,10 @@ struct LogLine {
   int64_t timestamp_ns = 0;
   std::string text;
   bool is_open = false;         // The line continues after this piece. The last piece may be empty.
-  size_t other_held_bytes = 0;  // Bytes of the other output held back when this line ended.
+  size_t other_held_bytes = 0;  // Bytes of the other stream held back when this line ended.
 };
 
-// A terminal's earlier runs may have ended without a line break.
+// The container's latest start. With a terminal, earlier output may lack its final line break.
 struct LatestRun {
   std::string started_at;  // This is `State.StartedAt` of the container.
   Clock* clock = nullptr;
@@ -54,15 +54,15 @@ class LogStream {
   // Appends the lines that are complete now. Fails when it is no such stream, or the engine tells
   // of an error; it is of no use afterwards.
   Result<> feed(std::string_view bytes, std::vector<LogLine>& lines, SteadyTime now = {});
-  // Appends what there is of the lines that have been open for too long.
+  // Appends the incomplete lines that have waited too long for their rest.
   void flush(SteadyTime now, std::vector<LogLine>& lines);
   // Returns the time at which flush() has something to do.
   std::optional<SteadyTime> deadline() const { return joiner_.deadline(); }
   // Appends the remaining lines at the stream's end, which may lack a line break.
   void finish(std::vector<LogLine>& lines);
-  // Takes the last parts of a terminal, whose ends nothing else shows.
+  // Flushes a terminal's last records, whose ends no later output shows.
   void take_rest(std::vector<LogLine>& lines);
-  // The stream has broken off. This appends what there is of the open lines, as pieces.
+  // Appends the incomplete lines as fragments, after the stream has broken off.
   void cut_off(std::vector<LogLine>& lines);
   bool holds_text() const { return deadline() || !unframed_.empty(); }
   // Tells whether the engine has split a line, and may not have sent its last part yet.
@@ -81,9 +81,9 @@ class LogStream {
   // A line that still waits for its line break. The joiner has its text.
   struct OpenLine {
     std::optional<int64_t> timestamp_ns;
-    bool is_split = false;  // Its last part had the size at which the engine splits lines.
+    bool is_split = false;  // The last part had the size at which Docker splits lines.
   };
-  // The last part of an output.
+  // The last log record of stdout or stderr.
   struct LastPart {
     int64_t timestamp_ns = 0;
     bool is_continuation = false;
@@ -103,13 +103,13 @@ class LogStream {
   Observer observer_;
   std::optional<int64_t> run_started_ns_;
   Clock* clock_ = nullptr;
-  std::string unframed_;  // The beginning of a frame, or of a terminal's part.
+  std::string unframed_;  // An incomplete frame, or incomplete terminal output.
   LineJoiner<Output, std::monostate> joiner_;
   std::optional<OpenLine> open_[2];
   LastPart last_[2];
-  std::deque<size_t> recent_;    // The hashes of the latest parts of both outputs.
+  std::deque<size_t> recent_;    // Hashes of the latest line parts of stdout and stderr.
   size_t repeats_left_ = 0;      // How many recent parts the engine is about to repeat.
-  bool has_fine_clock_ = false;  // No two lines get the same time from the engine.
+  bool has_fine_clock_ = false;  // The engine's clock is fine enough for unique times.
   bool has_nanoseconds_ = false;
   bool has_coarse_clock_ = false;  // Two lines have had the same time.
   bool is_cut_ = false;            // The last part may be incomplete.

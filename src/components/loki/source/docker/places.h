@@ -31,27 +31,28 @@ struct OutputPlace {
 // its first part, and the other output continues until the last part has come.
 struct Place {
   int64_t since_ns = 0;  // Reading resumes at this time, which never passes an unfinished line.
-  std::array<OutputPlace, 2> outputs = {};  // The index is the Output.
-  // So many lines of each output have followed the line with the latest time. Once the engine's
-  // clock has been set back, only this tells new lines from known ones.
+  std::array<OutputPlace, 2> outputs = {};  // One entry each for stdout and stderr.
+  // The number of stdout and stderr lines that came after the line with the latest time. After
+  // Docker's clock was set back, only these counts tell new lines from known ones.
   std::array<uint64_t, 2> followers = {};
 
   OutputPlace& of(Output output) { return outputs[static_cast<size_t>(output)]; }
   OutputPlace latest() const { return std::max(outputs[0], outputs[1]); }
   // `open_since` is the time of the oldest line that is still open after the delivered ones.
   void set_since(const std::vector<LogLine>& delivered, std::optional<int64_t> open_since);
-  // The engine stamps each output by itself, so a line may follow a later one of the other output.
-  // This is the earliest time that such a line can have.
+  // Docker timestamps stdout and stderr separately, so lines may be out of order between them.
+  // Returns the earliest time that such a late line can have.
   int64_t since_for_both_ns() const {
     const int64_t behind_ns = std::min(outputs[0], outputs[1]).timestamp_ns;
     return std::min(since_ns, std::max(behind_ns, latest().timestamp_ns - second_ns));
   }
-  // Grafana Alloy stores no more than the second, and a kill may leave the exact time out of step.
+  // Tells whether only the position's second is known, as after Grafana Alloy or sometimes a kill.
   bool has_only_second() const {
     return since_ns > 0 && latest() == OutputPlace{.timestamp_ns = since_ns};
   }
-  // Tells whether the other output has overtaken an unfinished, undelivered line. All its parts
-  // have the same time, so a response from here doesn't show whether the first ones are missing.
+  // Tells whether one of stdout and stderr has overtaken an unfinished, undelivered line of the
+  // other. All parts of that line share a timestamp, so a response from here can't show if the
+  // first are missing.
   bool is_within_line() const {
     return std::min(outputs[0], outputs[1]).timestamp_ns < since_ns &&
            since_ns < latest().timestamp_ns;
@@ -65,15 +66,15 @@ struct Place {
 // only contains seconds, and exactly in a second file.
 class Places {
  public:
-  // Blocks, as save() does.
+  // Loads the positions. Like save(), it blocks on disk I/O.
   static Result<std::shared_ptr<Places>> open(const std::string& folder,
                                               outgoing::StoredData* stored);
 
-  // The furthest place of a container, whatever its labels were then.
+  // Returns a container's furthest log position, under whichever labels it was stored.
   Place get(const std::string& container_id) const;
   void put(const std::string& container_id, const std::string& labels, Place place);
   void forget(const std::string& container_id);
-  // Returns the ids of all containers with a place.
+  // Returns the ids of all containers with a stored position.
   std::set<std::string> containers() const;
   // The position file has the same format as Grafana Alloy's, with whole seconds.
   std::string text(const std::string& container_id, const std::string& labels) const;

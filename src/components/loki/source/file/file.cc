@@ -172,7 +172,7 @@ Task<> SourceFile::follow_arguments(StopToken stop) {
     backoff.reset();
     co_await targets_->wait_for_new_files(given->arguments.file_match.sync_period,
                                           pause_.get_token());
-    // Without patterns there is nothing new to find.
+    // Without glob patterns, another search can't find new files.
     while (!given->search.has_patterns && given == given_ && !stop.stop_requested() &&
            !targets_->has_room_for_waiting())
       co_await clock().sleep(save_interval, pause_.get_token());

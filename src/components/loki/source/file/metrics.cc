@@ -24,7 +24,7 @@ void collect(const file_tail::TailedTargets& targets, MetricFamilies& families) 
     if (state.is_running) ++active_count;
     const auto read = static_cast<double>(state.lines);
     auto& line_samples = add(lines, "Number of lines read.", MetricType::counter);
-    // Targets of one path share its series; they stand side by side.
+    // Targets with the same path are adjacent in the list, and share one series.
     if (!line_samples.empty() && previous == state.key.path) {
       line_samples.back().value += read;
       continue;

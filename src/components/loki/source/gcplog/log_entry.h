@@ -21,7 +21,7 @@ struct EntryOptions {
 // Grafana Alloy, each capital begins a new word.
 std::string label_part(std::string_view name);
 
-// Appends the entry. `labels` has what is known besides what the text says.
+// Parses a LogEntry and appends it to `entries`. `labels` has the labels from outside its text.
 Result<> add_log_entry(std::string_view text, LabelBuilder& labels, const EntryOptions& options,
                        SeriesStore& store, int64_t now_ns, LogBatchBuilder& entries);
 

@@ -20,8 +20,8 @@ constexpr std::string_view scope = "https://www.googleapis.com/auth/pubsub";
 // The service answers an empty pull after less than this.
 constexpr Duration pull_timeout = 120s;
 constexpr Duration ask_timeout = 30s;
-// A subscription may want an acknowledgement within ten seconds of a pull, or hands out the
-// messages again: while receivers are full, it is asked for more time.
+// Pub/Sub may redeliver messages that aren't acknowledged within ten seconds of a pull, so the
+// deadline is extended while the receivers are full.
 constexpr Duration first_extension_after = 4s;
 constexpr Duration extension_interval = 20s;
 constexpr int deadline_seconds = 60;

@@ -50,12 +50,12 @@ class Puller {
   const std::shared_ptr<Forwarder> forwarder_;
   SeriesStore& store_;
   Counter& entries_;
-  Counter& errors_;  // As in Grafana Alloy, it also counts failed requests, which lose nothing.
+  Counter& errors_;  // As in Grafana Alloy, failed requests count too, though nothing is lost.
   Counter& malformed_;
   Gauge& last_success_;
   std::string url_;
   std::shared_ptr<net::HttpClient> client_;
-  std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null for the emulator.
+  std::shared_ptr<cloud_tokens::TokenSource> tokens_;  // Null for the Pub/Sub emulator.
   int64_t message_bytes_ = 1024;                       // The estimated size of a message.
 };
 

@@ -23,7 +23,7 @@ constexpr size_t chunks_max = 128;
 constexpr size_t zlib_head_bytes = 2;
 constexpr size_t zlib_tail_bytes = 4;
 constexpr size_t message_bytes_max = 16 << 20;
-// An incomplete message waits this long for its rest, and only that many can wait at once.
+// These limit how long incomplete messages wait for their chunks, and how many can wait.
 constexpr Duration assembly_time_max = 5s;
 constexpr size_t messages_max = 1000;
 constexpr size_t waiting_bytes_max = 32 << 20;

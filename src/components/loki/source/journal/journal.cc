@@ -234,7 +234,8 @@ Task<bool> SourceJournal::follow(std::shared_ptr<JournalReader> reader,
       co_await clock().sleep(poll_interval, stop);
       continue;
     }
-    // A reload that brings another tenant may also bring other matches.
+    // A reload that changes the tenant may also change `matches`, so the selection is checked
+    // again.
     const outgoing::ReaderRoute route(forwarder_->route());
     if (!co_await route.await_owner(stop) ||
         selection_key(*arguments) != selection_key(*arguments_))
@@ -294,7 +295,7 @@ void SourceJournal::add(const JournalEntry& entry, const Arguments& arguments, B
     ++batch.without_labels;
     return;
   }
-  // A nanosecond apart, so that entries of one microsecond keep their order.
+  // Entries of the same microsecond are set a nanosecond apart, so that they keep their order.
   last_timestamp_ns_ = entry.timestamp_ns > last_timestamp_ns_ - 1000
                            ? std::max(entry.timestamp_ns, last_timestamp_ns_ + 1)
                            : entry.timestamp_ns;

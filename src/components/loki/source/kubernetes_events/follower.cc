@@ -44,7 +44,7 @@ std::optional<std::string> marks_at(int64_t time_us, const std::optional<std::st
 
 }  // namespace
 
-// Entries and the memory that they lie in.
+// A batch of log entries made from events, with the memory that holds them.
 struct Follower::Batch {
   LogBatchBuilder builder;
   int64_t last_us = 0;

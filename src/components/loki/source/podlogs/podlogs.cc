@@ -25,7 +25,7 @@ struct NodeFilter {
             "node_name",
             "Name of the node; by default, the value of NODE_NAME in the environment."));
   }
-  // Empty: all nodes.
+  // Returns the node whose pods are selected; empty means all nodes.
   std::string node() const {
     if (!enabled) return {};
     if (!node_name.empty()) return node_name;
@@ -187,7 +187,7 @@ Task<> SourcePodLogs::follow(StopToken stop) {
   cluster_.reset();
 }
 
-// Follows the cluster until the arguments select other objects.
+// Watches the Kubernetes cluster until the arguments select other objects.
 Task<> SourcePodLogs::follow_once(StopToken stop) {
   const auto setup = setup_;
   const auto cluster = cluster_;

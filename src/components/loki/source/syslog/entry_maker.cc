@@ -117,7 +117,7 @@ void EntryMaker::add(std::string_view text, const Sender& sender, LogBatchBuilde
   const Verdict verdict = read(text, sender);
   if (verdict == Verdict::drop) return;
   if (verdict == Verdict::unparsed) {
-    // The priority is still good for the severity and the facility.
+    // The priority of an unparsable message still gives its severity and facility.
     wire::parse_syslog_line(text, message_);
     message_.message = text;
   }

@@ -94,7 +94,7 @@ bool Splitter::is_plausible(std::string_view behind_length, size_t length) const
   if (framing_ == Framing::lines || behind_length.size() < length ||
       behind_length.find(options_.delimiter) < length - 1)
     return false;
-  // A first line such as "10 disks down" may fit by chance.
+  // A first line such as "10 disks down" may look like a length prefix by chance.
   if (framing_ == Framing::unknown && behind_length.find(options_.delimiter) <= length)
     return false;
   const std::string_view next = behind_length.substr(length);

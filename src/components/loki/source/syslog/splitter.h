@@ -53,10 +53,10 @@ class Splitter {
   size_t begin_ = 0;
   Framing framing_ = Framing::unknown;  // The framing of the last message.
   bool is_finished_ = false;
-  bool is_cut_ = false;  // The last message has more pieces.
+  bool is_cut_ = false;  // The last message was cut, and more pieces follow.
   bool is_later_piece_ = false;
   size_t searched_ = 0;      // So many bytes of the next line are known to contain no end.
-  size_t counted_left_ = 0;  // The rest of the message whose length has been taken.
+  size_t counted_left_ = 0;  // The bytes left of the current length-prefixed message.
 };
 
 }  // namespace alloy::loki::source_syslog

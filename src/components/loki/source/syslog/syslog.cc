@@ -95,9 +95,9 @@ class Syslog final : public ComponentWith<Arguments> {
   Arguments arguments_;
   std::string problem_;  // The error of a listener that couldn't start.
   Ports ports_;
-  bool awaits_closing_ = false;    // The receivers change once the ports that move are closed.
+  bool awaits_closing_ = false;    // New receivers wait until the moving ports are closed.
   std::vector<Listening> wanted_;  // Each port's settings, even if not yet in effect.
-  std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only set in a trial copy.
+  std::vector<std::unique_ptr<incoming::LineServer>> tried_;  // Only set in a reload's dry run.
   mutable Mutex mutex_;
   DebugInfo shown_ GUARDED_BY(mutex_);
 };

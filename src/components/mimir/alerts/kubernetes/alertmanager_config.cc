@@ -56,7 +56,7 @@ bool has_global(const Object& base, std::string_view name) {
   return global != nullptr && is_given(*global, name);
 }
 
-// Reads one resource.
+// Reads one AlertmanagerConfig resource.
 class AdditionReader {
  public:
   AdditionReader(const AlertmanagerConfig& resource, const MatcherStrategy& strategy)
@@ -229,7 +229,7 @@ class AdditionReader {
   }
 
   const std::string place_;
-  const std::string prefix_;  // The prefix of the resource's names.
+  const std::string prefix_;  // Prepended to the names in the resource.
   const bool is_limited_;
   std::set<std::string> receivers_;
   std::set<std::string> intervals_;

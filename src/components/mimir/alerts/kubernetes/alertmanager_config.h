@@ -42,7 +42,7 @@ struct Addition {
   std::vector<Value> time_intervals;
 };
 
-// Fails if Alertmanager would refuse it, or with not_found if a secret isn't fetched yet.
+// Fails if Alertmanager would refuse the resource, or with not_found if a secret isn't fetched yet.
 Result<Addition> read_addition(const AlertmanagerConfig& resource, const MatcherStrategy& strategy,
                                const Object& base, kubernetes::Secrets& secrets);
 

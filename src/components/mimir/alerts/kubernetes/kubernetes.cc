@@ -92,12 +92,12 @@ struct Setup {
   std::map<std::string, std::string> templates;
 };
 
-// The state while one setup is used.
+// The state that is kept until the component's arguments change.
 struct State {
   explicit State(const Setup& setup) : secrets(setup.watched.cluster) {}
 
   kubernetes::Secrets secrets;
-  std::map<std::string, Addition> additions;  // The last valid additions, by the resource's key.
+  std::map<std::string, Addition> additions;  // Each resource's last valid part of the config.
   std::string sent;                           // The last payload that Mimir took.
 };
 
@@ -189,7 +189,7 @@ Task<Result<>> Alerts::reconcile(std::shared_ptr<const Setup> setup, std::shared
     co_await kubernetes::Secrets::fetch(&state->secrets, stop);
     if (stop.stop_requested()) co_return Result<>();
   }
-  // Mimir would delete the routes of a resource that is left out.
+  // Sending now would leave out a resource, and Mimir would delete its routes.
   if (state->secrets.is_incomplete()) co_return fail("the API server didn't answer for a secret");
   const std::string payload =
       make_payload(setup->templates, merge(**setup->base, state->additions));

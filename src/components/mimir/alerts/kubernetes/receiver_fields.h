@@ -8,8 +8,8 @@ namespace alloy::mimir::alerts_kubernetes {
 
 struct Field {
   enum class Kind : unsigned char {
-    text,           // A text, omitted if empty.
-    any_text,       // A text, kept even if empty.
+    text,           // A string field, omitted if empty.
+    any_text,       // A text field that is written even if empty.
     flag,           //
     number,         // A number, omitted if 0.
     url,            // Text that must be a URL.
@@ -19,8 +19,8 @@ struct Field {
     secret_or_map,  // A reference: {secret: {name, key}} or {configMap: {name, key}}.
     texts,          // A list of texts.
     mapping,        // A map of texts.
-    secret_lists,   // A map of secret lists.
-    pairs,          // [{key, value}], which becomes a mapping.
+    secret_lists,   // A map whose values are lists of secrets.
+    pairs,          // A list of {key, value}, which is converted to a map.
     object,         // An object with the fields in `members`.
     objects,        // A list of objects.
   };

@@ -9,7 +9,7 @@
 
 namespace alloy::mimir::alerts_kubernetes {
 
-// The place of a resource's receivers, and the settings they can rely on.
+// The namespace of a resource's Alertmanager receivers, and the global settings they can rely on.
 struct ReceiverContext {
   std::string name_space;  // The namespace of the resource and its secrets.
   kubernetes::Secrets& secrets;

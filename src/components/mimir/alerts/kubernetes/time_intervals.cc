@@ -42,7 +42,7 @@ Result<Value> read_times(JsonNode node) {
 struct RangeKind {
   std::string_view what;
   std::span<const std::string_view> names;
-  int first = 0;  // The number of the first name.
+  int first = 0;  // The numeric value of `names[0]`.
 };
 
 Result<int> read_bound(std::string_view text, const RangeKind& kind) {

@@ -151,7 +151,7 @@ void Rules::restrict_queries(const Result<std::vector<QueryMatcher>>& matchers,
   group.rules = std::move(safe);
 }
 
-// Tenants from the annotation, and matchers with values from the resource's labels.
+// Gives the rules the annotation's source tenants, and matchers filled from the resource's labels.
 void Rules::adapt(const std::vector<Matcher>& matchers, const RuleResource& resource,
                   std::vector<RuleGroup>& groups) const {
   std::vector<std::string> tenants;

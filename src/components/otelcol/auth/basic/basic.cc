@@ -1,5 +1,5 @@
-// otelcol.auth.basic gives clients a user name and a password, and asks them of the clients of
-// servers.
+// otelcol.auth.basic adds a user name and password to outgoing requests, and checks those of
+// incoming ones.
 #include <atomic>
 
 #include <boost/asio/strand.hpp>

@@ -68,7 +68,7 @@ std::optional<bool> KnownUsers::check_quickly(const Login& login) const {
   const MutexLock lock(mutex_);
   const Entry entry = entry_of(login.username);
   const HashForm form = form_of(entry.hash);
-  // The argument `password` may be any text, even one that would lock a user in a file.
+  // The argument `password` may be any text, even one that disables a user in a password file.
   if (form == HashForm::unusable && !entry.hash.empty() && !login.username.empty() &&
       login.username == sources_.login.username)
     return equal_in_constant_time(login.password, entry.hash);

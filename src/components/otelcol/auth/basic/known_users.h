@@ -35,7 +35,7 @@ class KnownUsers {
   using FileVersion = std::array<int64_t, 4>;
   struct Entry {
     std::string hash;
-    bool is_decoy = false;  // The hash is another user's, so unknown names take as long.
+    bool is_decoy = false;  // An unknown user gets another's hash, against timing attacks.
   };
 
   Entry entry_of(const std::string& username) const REQUIRES(mutex_);

@@ -72,7 +72,7 @@ bool names_a_scheme(std::string_view hash) {
 }
 
 bool has_form_of_des(std::string_view hash) {
-  // The last letter holds only four bits.
+  // The last character of a DES hash encodes only four bits.
   return hash.size() == 13 && std::string_view(".26AEIMQUYcgkosw").contains(hash.back()) &&
          hash.find_first_not_of(crypt_alphabet) == std::string_view::npos;
 }

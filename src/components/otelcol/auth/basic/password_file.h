@@ -12,7 +12,7 @@ enum class HashForm : unsigned char {
   digest,    // The SHA-1 formats {SHA} and {SSHA}.
   slow,      // $apr1$ and the formats of crypt(3), such as bcrypt and SHA-512.
   des,       // A DES hash of 13 characters, which may also be a plain password.
-  unusable,  // Empty, the mark of a locked user, or a hash of an unknown kind.
+  unusable,  // Empty, a locked account's placeholder, or an unknown kind of hash.
 };
 
 HashForm form_of(const std::string& hash);

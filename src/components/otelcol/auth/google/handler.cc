@@ -40,7 +40,7 @@ class Handler final : public AuthHandler {
   }
 
  private:
-  // Projects that the user hasn't set are requested once.
+  // Looks up, only once, the Google Cloud projects that the user hasn't configured.
   Task<Result<GoogleProjects>> find_projects(StopToken stop) {
     {
       const MutexLock lock(mutex_);

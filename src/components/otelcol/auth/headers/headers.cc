@@ -114,7 +114,7 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-// Keyed by header and path.
+// The files with header values, keyed by header name and path.
 using Files = std::map<std::pair<std::string, std::string>, OwnerFile>;
 
 class Handler final : public AuthHandler, public otlp::ReadsClient {

@@ -19,7 +19,7 @@ struct Statement {
   std::string key_file;
   std::string key_id;
   cloud_tokens::JwtAlgorithm algorithm = cloud_tokens::JwtAlgorithm::rs256;
-  std::string issuer;    // Defaults to the client id.
+  std::string issuer;    // If empty, the client id is used.
   std::string audience;  // Defaults to the token URL.
   std::string token_url;
   std::map<std::string, Value> claims;

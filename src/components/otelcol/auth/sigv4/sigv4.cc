@@ -58,7 +58,7 @@ struct Place {
 };
 
 Place place_of(std::string_view host) {
-  // These beginnings name their service in any domain, such as "xray.us-east-2.api.aws".
+  // These host prefixes identify the service in any domain, as in "xray.us-east-2.api.aws".
   constexpr std::pair<std::string_view, std::string_view> beginnings[] = {
       {"aps-workspaces", "aps"},
       {"search-", "es"},
@@ -85,7 +85,7 @@ class Handler final : public AuthHandler {
         role_(std::move(role)) {}
 
   bool serves_clients() const override { return true; }
-  // A signature covers a body; a gRPC call has none yet when its metadata leaves.
+  // The signature covers the body, but gRPC sends its metadata before the body exists.
   bool serves_grpc() const override { return false; }
   void identify(outgoing::DestinationIdentity& destination) const override {
     destination.add_account(role_);

@@ -149,7 +149,7 @@ class Count final : public Processor<Arguments> {
   }
 
  private:
-  // From the first to the last time of the counted items.
+  // The time range from the first to the last counted item.
   struct Period {
     uint64_t start = 0;
     uint64_t end = 0;
@@ -202,7 +202,7 @@ class Count final : public Processor<Arguments> {
     scope.edit().name =
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/countconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Counted> counted;
-    std::map<std::pair<const void*, Level>, Period> periods;  // Keyed by resource.
+    std::map<std::pair<const void*, Level>, Period> periods;  // The time range of each resource.
     otlp::Attributes dimensions;  // Reused for each item until a new data point keeps it.
     for (; !left.empty() && counted.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();

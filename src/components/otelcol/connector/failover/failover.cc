@@ -52,7 +52,7 @@ struct Arguments {
   bool operator==(const Arguments&) const = default;
 };
 
-// Batch processors behind the connector join nothing, so its queue does their job by default.
+// Batch processors after the connector don't merge batches, so by default its own queue does.
 SignalQueue::Settings queue_settings_of(const Arguments& arguments) {
   SendingQueueArguments queue =
       arguments.sending_queue.value_or(SendingQueueArguments{.queue_size = 10'000});

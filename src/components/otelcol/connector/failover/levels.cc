@@ -19,7 +19,7 @@ constexpr const char* level_up_name = "otelcol_connector_failover_level_up";
 
 }  // namespace
 
-// An offer remembers how one level has answered one request, so that a retry repeats nothing.
+// Remembers how one priority level has answered one request, so that a retry repeats nothing.
 struct Levels::Offer {
   std::shared_ptr<void> kept;  // Records which of the level's outputs already have the request.
   std::optional<Refusal> refusal;
@@ -111,7 +111,7 @@ std::vector<size_t> Levels::choose_order(Signal signal) {
     if (!outputs_[level].has(signal)) continue;
     std::optional<SteadyTime>& trial = trials_[level][static_cast<size_t>(signal)];
     (trial && now < *trial ? down : order).push_back(level);
-    // Only the first level is sure to be tried, so only its next trial is put off.
+    // Only the first level in the order is sure to be tried, so only its retry is postponed.
     if (trial && now >= *trial && order.size() == 1) trial = now + retry_interval_;
   }
   order.insert(order.end(), down.begin(), down.end());

@@ -35,7 +35,7 @@ class Levels final : public RequestSender {
 
  private:
   struct Offer;
-  // A level is down for each signal by itself, since signals may go to different backends.
+  // A failover level's health is tracked per signal, as signals may go to different backends.
   struct Place {
     size_t level = 0;
     otlp::Signal signal;
@@ -52,7 +52,7 @@ class Levels final : public RequestSender {
   const Options& component_;
   const Duration retry_interval_;
   const bool has_queue_;
-  std::vector<std::string> error_contains_;  // The texts are in lower case.
+  std::vector<std::string> error_contains_;  // Stored in lower case.
   std::deque<Outputs> outputs_;
   Mutex mutex_;
   // For each level and signal, this is the time of the next trial, or nothing if the level is up.

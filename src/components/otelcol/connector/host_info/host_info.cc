@@ -129,7 +129,7 @@ class HostInfo final : public FlushingProcessor<Arguments> {
   Arguments arguments_ GUARDED_BY(mutex_);
   SeriesShare share_ GUARDED_BY(mutex_);
   std::map<std::string, std::set<std::string>> hosts_ GUARDED_BY(mutex_);  // The key is the sender.
-  size_t count_ GUARDED_BY(mutex_) = 0;  // The number and the size of all hosts.
+  size_t count_ GUARDED_BY(mutex_) = 0;  // The number of hosts; `bytes_` is their size.
   size_t bytes_ GUARDED_BY(mutex_) = 0;
 };
 

@@ -15,18 +15,18 @@
 
 namespace alloy::otelcol::connector_routing {
 
-// Its functions are called from any thread.
+// This class is thread-safe.
 class RefusedRequests : public std::enable_shared_from_this<RefusedRequests> {
  public:
-  // Calls `hand_out` with a delivery that knows who has the batch already, and that settles the
-  // batch's own. `sender` tells equal requests of different senders apart.
+  // Calls `hand_out` with an acknowledgement that knows which outputs already have the batch, and
+  // that completes the batch's own. `sender` tells equal requests of different senders apart.
   Result<> pass(const otlp::Batch& batch, std::string_view sender,
                 const std::function<Result<>(const DeliveryPointer&)>& hand_out);
 
  private:
   struct Request {
-    // Both pointers are set if an output has refused the request at once. `of_client` gets the
-    // client's delivery when all outputs have taken the request.
+    // Both pointers are set if an output refused the request at once. `of_client` receives the
+    // client's acknowledgement once all outputs have accepted the request.
     DeliveryPointer delivery;
     std::shared_ptr<DeliveryPointer> of_client;
     std::vector<Delivery::Branch> failed_branches;  // Outputs that failed after accepting.

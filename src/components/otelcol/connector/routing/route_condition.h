@@ -39,7 +39,7 @@ class RouteCondition {
     otlp::Batch matching;
     otlp::Batch rest;  // The items that later routes see.
   };
-  // The signal of the batch has been checked.
+  // The caller must have checked that the condition suits the batch's signal.
   Result<Division> divide(const otlp::Batch& batch, Action action, Evaluation evaluation) const;
 
  private:
@@ -56,7 +56,8 @@ class RouteCondition {
                                 Evaluation evaluation) const;
 
   std::optional<HeaderTest> header_;
-  std::vector<Result<ottl::Group>> groups_;  // The index is the signal. Empty for a header.
+  // Indexed by signal; empty if the condition tests a header.
+  std::vector<Result<ottl::Group>> groups_;
   bool has_statement_ = false;
   otlp::ClientKeys keys_;
 };

@@ -20,7 +20,7 @@ constexpr size_t former_routes_max = 1000;
 constexpr std::array texts = {&RouteCondition::Source::context, &RouteCondition::Source::condition,
                               &RouteCondition::Source::statement};
 constexpr uint32_t first_numbers_field = texts.size() + 1;
-// These are in the order of otlp::Signal.
+// The lists of outputs, in the order of otlp::Signal.
 constexpr std::array lists = {&OutputArguments::traces, &OutputArguments::metrics,
                               &OutputArguments::logs};
 
@@ -44,7 +44,7 @@ bool has_same_condition(const KnownRoute& one, const KnownRoute& other) {
          one.source.condition == other.source.condition;
 }
 
-// The result is no former route if the present ones have its condition or all of its destinations.
+// A route doesn't count as removed if current routes have its condition or all its destinations.
 KnownRoute as_former(const KnownRoute& known, const std::vector<KnownRoute>& present) {
   KnownRoute former{.source = known.source, .destinations = known.destinations};
   for (size_t i = 0; i < lists.size() && known.action == Action::move; ++i) {

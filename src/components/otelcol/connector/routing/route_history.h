@@ -21,9 +21,9 @@ using DestinationNumbers = std::array<std::set<uint64_t>, otlp::signal_count>;
 struct KnownRoute {
   RouteCondition::Source source;
   Action action = Action::move;
-  OutputArguments output = {};  // A former route has those of its outputs that remain.
+  OutputArguments output = {};  // A removed route keeps the outputs that still exist.
   DestinationNumbers destinations = {};
-  // A former route only applies to batches that are withheld from one of these.
+  // A removed route only applies to batches that are withheld from one of these destinations.
   DestinationNumbers gone = {};
 
   bool is_former() const { return gone != DestinationNumbers(); }
@@ -37,7 +37,7 @@ class RouteHistory {
   RouteHistory(const RouteHistory&) = delete;
   RouteHistory& operator=(const RouteHistory&) = delete;
 
-  // Puts the former routes at their places among the configured ones.
+  // Inserts the routes of earlier configurations among the current ones, at their old positions.
   std::vector<KnownRoute> with_former(std::vector<KnownRoute> routes,
                                       const OutputArguments& rest) const;
   void set(std::vector<KnownRoute> routes);

@@ -42,8 +42,8 @@ struct RouteTable::Route {
   }
 
   Outputs outputs;
-  std::optional<DestinationNumbers> gone;   // Only set for a removed route.
-  std::optional<RouteCondition> condition;  // Unset for the default route.
+  std::optional<DestinationNumbers> gone;   // A removed route's destinations.
+  std::optional<RouteCondition> condition;  // The route's condition; unset for the default route.
   Action action = Action::move;
   uint64_t number = 0;     // Identifies the items that the route moves, or is 0 if it moves none.
   uint64_t selection = 0;  // Routes with equal values get the same part of a batch, in any table.
@@ -105,7 +105,7 @@ outgoing::OutputIdentity RouteTable::destinations(Signal signal) const {
 Result<> RouteTable::receive(const otlp::Batch& batch) {
   // If a condition fails, no route gets anything.
   TRY(const std::vector<Part> parts, divide(batch));
-  // Such sources retry with the same delivery, though perhaps with other observed times.
+  // Sources with this kind of Delivery retry with the same one, though observed times may differ.
   if (batch.delivery && (batch.delivery->follows_branches() || batch.delivery->is_stored()))
     return hand_out(parts, batch.delivery);
   const bool has_headers = batch.client && !batch.client->metadata.empty();

@@ -22,7 +22,7 @@ class RouteTable {
 
   // Fails if the condition doesn't suit a signal that has an output.
   Result<> add(const KnownRoute& known);
-  // Adds the last route, which takes what no other has moved.
+  // Adds the default route, which gets the data that no other route has taken away.
   void add_rest(const OutputArguments& output);
 
   bool has(otlp::Signal signal) const { return count_routes(signal) > 0; }

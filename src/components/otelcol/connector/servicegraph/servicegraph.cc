@@ -96,7 +96,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
   enum class Side : uint8_t { client, server };
   using SeriesMap = std::map<otlp::Digest, Series>;  // The key is the hash of the attributes.
   using Some = std::ranges::subrange<SeriesMap::const_iterator>;
-  using Encoded = std::multimap<std::string, otlp::Part>;  // The key is the sender.
+  using Encoded = std::multimap<std::string, otlp::Part>;  // Keyed by client identity.
 
   Duration interval() override {
     const MutexLock lock(mutex_);
@@ -128,7 +128,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     return {};
   }
 
-  // Returns how much each call copies of its resource.
+  // Returns how many bytes of the resource's attributes are copied for each call between services.
   size_t bytes_from(const Attributes& resource) const REQUIRES(mutex_) {
     const auto bytes_of = [&](std::string_view key) {
       const AnyValue* value = resource.find(key);
@@ -186,7 +186,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
       fresh.sender = sender;
       fresh.is_root = side == Side::server &&
                       span.parent_span_id.find_first_not_of('\0') == std::string_view::npos;
-      // A call that one span completes needs no room.
+      // Only a call that still waits for its other span is stored.
       if (!is_complete) return wait_for_other_side(std::move(key), std::move(fresh));
       total_.add();
     }
@@ -194,7 +194,7 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
     if (is_complete) {
       count(*call);
     } else if (call->text_bytes() <= call->counted_bytes || has_room_for_texts()) {
-      // The same side has come again, perhaps with longer texts.
+      // The call's client or server span has come a second time, perhaps with longer texts.
       call->counted_bytes = call->text_bytes();
       waiting_bytes_ += call->counted_bytes;
       return;
@@ -306,7 +306,8 @@ class ServiceGraph final : public FlushingProcessor<Arguments> {
 
   // The lock is held while sending, so that totals leave in the order in which they were read.
   void flush(Flush kind) override {
-    send_all(std::exchange(retired_, {}));  // An update that retires series may change the tenant.
+    // The update that ended these series may change the tenant.
+    send_all(std::exchange(retired_, {}));
     const MutexLock lock(mutex_);
     const SteadyTime now = options().clock.steady();
     expire();

@@ -83,7 +83,7 @@ class AttributeChoice {
     });
   }
 
-  // Replaces what `found` has, in the same memory.
+  // Replaces the content of `found` with the chosen attributes, reusing its memory.
   Result<> choose(const otlp::Attributes& attributes, ottl::Context& context,
                   otlp::Attributes& found) const {
     found.clear();
@@ -111,10 +111,10 @@ class AttributeChoice {
  private:
   struct Entry {
     AttributeArguments arguments;
-    ottl::ExpressionPointer keys;  // Null if the arguments name the key.
+    ottl::ExpressionPointer keys;  // Computes the keys; null if the arguments name one.
   };
 
-  // The last entry that names a key decides on its default.
+  // If several entries name an attribute key, the last one decides its default value.
   Result<std::map<std::string_view, const Value*>> defaults_by_key(ottl::Context& context) const {
     constexpr std::string_view no_list = "keys_expression must return a list of strings";
     std::map<std::string_view, const Value*> defaults;

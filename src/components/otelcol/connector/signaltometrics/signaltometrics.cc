@@ -278,7 +278,7 @@ class SignalToMetrics final : public Processor<Arguments> {
         "github.com/open-telemetry/opentelemetry-collector-contrib/connector/"
         "signaltometricsconnector";
     std::map<std::tuple<const void*, const void*, otlp::Digest>, Series> all;
-    Attributes attributes;  // Reused for each item until a new series keeps it.
+    Attributes attributes;  // Reused for each item until a new series takes it over.
     for (; !left.empty() && all.size() < decoded_points_max(); left = left.subspan(1)) {
       const CompiledMetric& metric = left.front();
       if (metric.signal != batch.signal) continue;

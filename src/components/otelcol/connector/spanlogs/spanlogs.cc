@@ -1,4 +1,4 @@
-// otelcol.connector.spanlogs writes a line of logfmt for spans, roots, processes and events.
+// otelcol.connector.spanlogs logs spans, root spans, processes and events as logfmt lines.
 
 #include <fmt/format.h>
 
@@ -152,7 +152,7 @@ class SpanLogs final : public Processor<Arguments> {
       ++size_;
     }
     size_t size() const { return size_; }
-    // Puts the scope into a resource, and that into a request.
+    // Wraps the encoded scope in a resource, and the resource in a request.
     std::string take_encoded() {
       for (const uint32_t field : {2U, 1U}) {
         std::string head;

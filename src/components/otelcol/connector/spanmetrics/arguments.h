@@ -115,7 +115,7 @@ struct Arguments {
   bool enable_metrics_sampling_method = false;
   bool join_senders = false;
 
-  std::shared_ptr<const Program> program;  // validate() compiles the program.
+  std::shared_ptr<const Program> program;  // Compiled from the arguments by validate().
 
   static constexpr auto schema() {
     using T = Arguments;

@@ -36,7 +36,7 @@ class Dimensions {
   static Result<Dimensions> create(const std::vector<DimensionArguments>& arguments,
                                    std::vector<std::string> reserved);
 
-  // Adds the value from the first place that has one.
+  // Adds each dimension's value from the first attribute set in `places` that has it.
   void add_to(otlp::Attributes& attributes, std::span<const otlp::Attributes* const> places,
               Scratch& scratch) const;
   // Both functions report the attributes that add_to() reads. This object still owns the globs.
@@ -51,7 +51,7 @@ class Dimensions {
   std::vector<Dimension> dimensions_;
 };
 
-// Returns a new list, since copies of `some` share their memory.
+// Returns `some` plus the dimensions in a new list, since copies of `some` share their memory.
 otlp::Attributes joined(const otlp::Attributes& some, const Dimensions& more,
                         std::span<const otlp::Attributes* const> places, Scratch& scratch);
 // Returns the attributes that any of the dimensions would take, without their defaults.

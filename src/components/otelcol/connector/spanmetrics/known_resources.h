@@ -1,5 +1,5 @@
-// Finds the series of a resource by its bytes. A client sends the same ones with each request, so
-// they needn't be decoded again.
+// Finds a resource's series by the resource's encoded bytes. A client sends the same bytes with
+// each request, so they needn't be decoded again.
 #pragma once
 
 #include <string_view>

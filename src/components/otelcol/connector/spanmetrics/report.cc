@@ -44,7 +44,7 @@ bool Report::is_full() const {
   return points_ >= options_.points_max || bytes_ >= batch_bytes_max;
 }
 
-// Goes on through the stages until the batch is full.
+// Adds the metrics for calls, durations and events in this order, until the batch is full.
 void Report::add_metrics(ResourceMetrics& metrics, const Scope& scope) {
   if (stage_ == Stage::calls) add_metric("calls", metrics.calls, scope);
   if (stage_ == Stage::durations && arguments_.histogram.disable) stage_ = Stage::events;
@@ -53,7 +53,7 @@ void Report::add_metrics(ResourceMetrics& metrics, const Scope& scope) {
   if (stage_ == Stage::events) add_metric("events", metrics.events, scope);
 }
 
-// Adds the points of a stage, and ends the stage if there is room for all.
+// Adds the points of one metric, and moves on to the next if all of them fit the batch.
 template <class Kind>
 void Report::add_metric(std::string_view name, SeriesMap<Kind>& series, const Scope& scope) {
   auto each = series.lower_bound(series_);

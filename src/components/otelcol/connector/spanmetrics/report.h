@@ -16,7 +16,7 @@ class Report {
   struct Options {
     uint64_t time_unix_nano = 0;
     size_t points_max = 0;  // The most points per batch.
-    bool is_last = false;   // The series end with this report.
+    bool is_last = false;   // This is the last report of its series.
   };
   // The arguments must outlive the report.
   Report(const Arguments& arguments, Options options) : arguments_(arguments), options_(options) {}

@@ -21,7 +21,7 @@ struct Series {
   std::shared_ptr<const std::string> attributes;
   uint64_t start = 0;
   std::unique_ptr<std::vector<std::string>> exemplars;  // The encoded exemplars, or null.
-  bool is_overflow = false;                             // Stands for all series beyond the limit.
+  bool is_overflow = false;                             // Sums up all series beyond the limit.
   bool was_sent = false;
   SteadyTime seen;
 };
@@ -45,7 +45,7 @@ struct SeriesOfSpan {
 struct ResourceMetrics {
   std::string resource;  // The encoded resource.
   SteadyTime seen;
-  uint64_t last_use = 0;  // Rises with each use of any resource.
+  uint64_t last_use = 0;  // Orders the resources by their most recent use.
   SeriesMap<CountSeries> calls;
   SeriesMap<DurationSeries> durations;
   SeriesMap<CountSeries> events;

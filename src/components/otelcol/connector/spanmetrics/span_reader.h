@@ -16,7 +16,7 @@ struct MeasuredSpan {
   // Spans with the same hash have the same dimensions. The opposite needn't be true.
   otlp::Digest dimensions;
   uint64_t nanoseconds = 0;
-  uint64_t represented = 1;  // The number of spans that it stands for after sampling.
+  uint64_t represented = 1;  // How many spans this sampled span represents.
   bool has_events = false;
 };
 
@@ -28,7 +28,7 @@ class SpanReader {
  public:
   explicit SpanReader(std::shared_ptr<const Program> program);
 
-  // `around` is the hash of what its resource and scope add to the dimensions.
+  // `around` is the hash of the dimensions that come from the span's resource and scope.
   MeasuredSpan read(std::string_view span, const otlp::Digest& around);
 
  private:
@@ -36,7 +36,7 @@ class SpanReader {
 
   std::shared_ptr<const Program> program_;
   otlp::UsedFields names_;
-  std::vector<const SearchExpression*> globs_;  // The program owns the globs.
+  std::vector<const SearchExpression*> globs_;  // Owned by `program_`.
   std::string fields_;                          // Room for the fields that dimensions are made of.
 };
 

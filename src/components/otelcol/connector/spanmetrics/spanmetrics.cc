@@ -20,9 +20,9 @@
 namespace alloy::otelcol::spanmetrics {
 namespace {
 
-// How many more hashes than series are remembered.
+// The cache of known hashes may have this many more entries than there are series.
 constexpr size_t known_spare = 1000;
-// The series of so many spans are fetched from memory together.
+// The series of this many spans are prefetched into the CPU cache together.
 constexpr size_t spans_at_once = 32;
 // Metrics go on in batches of so many points. With very many series the batches are larger, so
 // that they don't fill the queue of an exporter, which counts requests.
@@ -53,7 +53,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     TRY(check_connector_output(arguments.output));
     if (arguments.resource_metrics_cache_size <= 0) return fail("must provide a positive size");
-    // Every other series is a histogram.
+    // Half of the series are histograms, each of which becomes several Prometheus series.
     const size_t converted =
         arguments.histogram.disable ? 1 : arguments.program->shape.bounds.size() / 2 + 2;
     const SeriesShare share(
@@ -95,7 +95,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   // Resources beyond the cache size stay until the next flush. Above this many, input waits.
   static constexpr size_t surplus_resources_max = 100'000;
 
-  // All that is held, including the series that were removed since the last flush.
+  // The totals of the connector's state, including the series removed since the last flush.
   struct Sizes {
     size_t series = 0;
     size_t resources = 0;
@@ -287,7 +287,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   Kind& series_of(SeriesMap<Kind>& map, const Attributes& attributes, Scratch& scratch,
                   const Series* sibling = nullptr) REQUIRES(mutex_) {
     const int64_t limit = arguments_.aggregation_cardinality_limit;
-    // Half a request can't be refused, so what is beyond its budget is counted as overflow.
+    // A request can't be refused halfway, so series beyond its budget go to the overflow series.
     const bool is_affordable =
         !budget_.is_exceeded() && budget_.add_bytes(otlp::bytes_of(attributes) / reads_per_copy);
     otlp::Digest key = is_affordable ? key_of(attributes) : otlp::Digest();
@@ -350,7 +350,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
                     const Place& place) REQUIRES(mutex_) {
     Scratch& scratch = scratch_of_series_;
     const Program& program = *arguments_.program;
-    // Each event would search all attributes again.
+    // The needed attributes are picked once, or each event would search all of them again.
     const auto wanted_of = [&, is_spent = budget_.is_exceeded()](const Attributes& all) {
       return is_spent ? Attributes()
                       : picked(all, {&program.common, &program.of_events}, place.scratch);
@@ -400,8 +400,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
     uses_at_flush_ = uses_;
     ResourcesBySender& flushed = ends_series ? ended : resources_;
-    // Spans may come between two batches. The arguments stay, as they change on the same strand,
-    // and so do the senders.
+    // Spans may arrive between two batches. The arguments and senders can't change meanwhile, since
+    // they only change on this strand.
     for (auto& [sender, resources] : flushed) {
       Report report = begin_report(arguments_, resources, kind);
       while (const size_t points = report.make_batch(resources)) {
@@ -478,7 +478,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
   Scratch scratch_of_key_ GUARDED_BY(mutex_){size_t{4} << 10};
   otlp::RequestBudget budget_ GUARDED_BY(mutex_);  // The current batch's budget.
   SteadyTime now_ GUARDED_BY(mutex_);              // The current batch's time.
-  std::string encoded_ GUARDED_BY(mutex_);         // Room for the attributes of a new series.
+  std::string encoded_ GUARDED_BY(mutex_);         // A buffer for the attributes of a new series.
 };
 
 }  // namespace

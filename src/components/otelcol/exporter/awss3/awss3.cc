@@ -44,7 +44,7 @@ std::map<Place, std::string> places_of(std::string_view encoded, const Place& us
   return places;
 }
 
-// The senders of telemetry choose these values, so they must not lead to other places.
+// Bucket and prefix may come from telemetry, so they are checked against path traversal.
 Result<> check_place(const Place& place, const Place& usual) {
   const bool is_name = place.bucket.find_first_of("/\\?#% \t\r\n") == std::string::npos;
   if (place.bucket != usual.bucket && (!is_name || !is_harmless_in_path(place.bucket)))

@@ -33,8 +33,8 @@ std::string json_text_of(const otlp::AnyValue& value) {
   return json;
 }
 
-// Installed Collector entries of Sumo Logic: a record is a line, with its attributes and its body
-// as the message, and the resource's attributes as fields.
+// Writes Sumo Logic's Installed Collector format: one line per record, with its attributes, its
+// body as the message, and the resource's attributes as fields.
 Result<std::string> sumo_lines_of(std::string_view encoded, OutputBudget& budget) {
   Scratch scratch;
   const Logs logs(encoded, scratch);
@@ -99,7 +99,7 @@ std::string_view suffix_of(Marshaler marshaler) {
 
 Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded,
                             OutputBudget& budget) {
-  // Only Sumo Logic's lines repeat anything. The others stay one object, however large.
+  // Only Sumo Logic's format repeats data and needs the budget. Others stay one object of any size.
   if (marshaler == Marshaler::otlp_proto) return std::string(encoded);
   if (marshaler == Marshaler::otlp_json) {
     std::string json;

@@ -11,9 +11,8 @@
 namespace alloy::otelcol::exporter_clickhouse {
 namespace {
 
-// These are codes of ClickHouse's exceptions (ErrorCodes.cpp). With the first, it says that it
-// can't parse a value or that the value violates a constraint. Time or an operator can mend all
-// others.
+// These are ClickHouse's exception codes (ErrorCodes.cpp). Those in the first list mean that a
+// value can't be parsed or violates a constraint. Time or an operator can mend all others.
 constexpr int32_t codes_of_bad_rows[] = {6, 26, 27, 38, 41, 53, 70, 72, 117, 130, 469};
 constexpr int32_t codes_of_missing_tables[] = {60, 81};
 

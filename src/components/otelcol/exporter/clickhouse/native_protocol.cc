@@ -60,7 +60,7 @@ std::string query_packets(std::string_view statement) {
   packet.code(ClientCode::query).text("");  // The server chooses the id.
   // These would be the user, the id and the address of a query that another server passes on.
   packet.number(initial_query).text("").text("").text("0.0.0.0:0");
-  // These are the user and host of the client, its version, its key for quotas, and its patch.
+  // These fields are the client's user, host, version, quota key and patch version.
   packet.number(over_tcp).text("").text("").client().text("").number(0);
   // There are neither settings nor compression.
   packet.text("").number(to_completion).number(0).text(statement);
@@ -90,7 +90,7 @@ Result<std::optional<ServerPacket>> read_server_packet(std::string_view bytes) {
       packet.kind = ServerPacket::Kind::exception;
       packet.code = static_cast<int32_t>(in.fixed(4));
       skip("t");
-      packet.message = abridged(text());  // The connection isn't read any further.
+      packet.message = abridged(text());  // The connection isn't read after this error.
       break;
     case ServerCode::end_of_stream:
       packet.kind = ServerPacket::Kind::end_of_stream;

@@ -38,7 +38,7 @@ class Row : public DocumentWriter {
     for (const Element& element : elements) std::invoke(write, this, "", element);
     end();
   }
-  // A column of a nested table is an array with one member of each message.
+  // Writes one column of a nested table: an array with the given member of each message.
   template <class Message, class Member, class Write>
   void nested(std::string_view column, const otlp::Messages<Message>& messages,
               Member Message::* member, Write write) {
@@ -136,7 +136,7 @@ void write_distribution(const Point& point, Row& row) {
   write_exemplars(point.exemplars, row);
 }
 
-// Each of these returns the table of the point.
+// Each overload writes a point's columns, and returns the table that the row belongs in.
 Table write_point(const otlp::Metric& metric, const otlp::NumberDataPoint& point, Row& row) {
   row.number_value("Value", point.value);
   write_exemplars(point.exemplars, row);

@@ -10,7 +10,7 @@
 
 namespace alloy::otelcol::exporter_clickhouse {
 
-// Has the lines and their number for each table, in the order of the enumeration.
+// Holds each table's encoded rows and their count, indexed by table.
 using Rows = std::array<otlp::Part, table_count>;
 
 Rows rows_of(otlp::Signal signal, std::string_view encoded, OutputBudget& budget);

@@ -87,7 +87,7 @@ class TcpServer final : public Server {
   }
 
  private:
-  // Returns the end of the stream or an exception.
+  // Sends a statement and returns the server's final packet: end of stream, or an exception.
   Task<Result<ServerPacket>> converse(std::string_view statement, StopToken stop) {
     constexpr size_t packet_bytes_max = 1 << 20;
     const SteadyTime deadline =
@@ -143,7 +143,7 @@ Result<Address> address_of(const Arguments& arguments) {
                       {"date_time_input_format", "best_effort"},
                       // The tables of earlier releases of the Collector have fewer columns.
                       {"input_format_skip_unknown_fields", "1"}};
-  // In this order, "secure" comes before "skip_verify".
+  // The map is sorted, so "secure" is applied before "skip_verify".
   std::map<std::string, std::string> parameters = arguments.connection_params;
   for (auto& parameter : net::parse_query(url->query)) parameters.insert(std::move(parameter));
   for (const auto& [name, value] : parameters) TRY(apply_parameter(name, value, address));

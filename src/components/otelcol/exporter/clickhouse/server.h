@@ -21,7 +21,7 @@ struct Address {
   Login login;
   std::string database;
   std::map<std::string, std::string> settings;  // The settings for inserts.
-  std::vector<std::string> ignored;             // These parameters are for the Collector's driver.
+  std::vector<std::string> ignored;             // Parameters that only the Collector's driver uses.
 };
 Result<Address> address_of(const Arguments& arguments);
 
@@ -36,7 +36,7 @@ class Server {
   static Result<std::unique_ptr<Server>> create(const Address& address, const Arguments& arguments,
                                                 const Options& component);
   virtual ~Server() = default;
-  // The statement is borrowed until it returns. Several may run side by side.
+  // Runs a statement, which must stay valid until the end. Several calls may run concurrently.
   virtual Task<std::optional<StatementFailure>> run(std::string_view statement, StopToken stop) = 0;
 };
 

@@ -117,7 +117,7 @@ Layout layout_of(Table table) {
                          {"Nested(Quantile Float64, Value Float64)", "ValueAtQuantiles"}});
 }
 
-// The mark is ` for a name and ' for a text.
+// The quote character `mark` is ` for an identifier and ' for a string.
 std::string in_marks(std::string_view text, char mark) {
   std::string out(1, mark);
   for (const char c : text) out.append(c == mark || c == '\\' ? "\\" : "").push_back(c);
@@ -181,7 +181,7 @@ std::vector<std::string> create_statements(Table table, const Address& address,
                                            const Arguments& arguments) {
   const std::string name = table_name(table, arguments);
   std::vector<std::string> statements;
-  // A user may be allowed to make tables, but no database.
+  // A user may be allowed to create tables but not databases, so "default" isn't created.
   if (address.database != "default") {
     statements.push_back(fmt::format("CREATE DATABASE IF NOT EXISTS {}{}",
                                      in_marks(address.database, '`'), cluster_clause(arguments)));

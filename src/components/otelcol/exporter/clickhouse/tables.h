@@ -16,7 +16,7 @@ inline constexpr size_t table_count = 7;
 // Returns the statements that make the table and what belongs to it, unless these exist.
 std::vector<std::string> create_statements(Table table, const Address& address,
                                            const Arguments& arguments);
-// Returns what stands before the rows, which are lines of JSON.
+// Returns the start of the INSERT statement, which the rows follow as lines of JSON.
 std::string insert_head(Table table, const Address& address, const Arguments& arguments);
 
 }  // namespace alloy::otelcol::exporter_clickhouse

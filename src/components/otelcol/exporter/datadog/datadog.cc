@@ -23,10 +23,10 @@
 namespace alloy::otelcol::exporter_datadog {
 namespace {
 
-// Sending the same request again would get the same answer, so these aren't retried.
+// These statuses aren't retried, since the same request would get the same answer.
 constexpr std::array permanent_answers = {400, 405, 413};
 constexpr Duration metadata_interval = 30min;
-// This is more than the 256 failed requests that a sender retries at once in an outage.
+// This exceeds the 256 failed requests that a sender retries together during an outage.
 constexpr size_t remembered_max = 400;
 
 std::string url_of(const std::string& endpoint, std::string_view prefix, const std::string& site) {

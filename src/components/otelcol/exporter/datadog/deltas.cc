@@ -20,7 +20,7 @@ void Deltas::set_lifetime(Duration lifetime) {
 Deltas::Answer Deltas::take(std::string_view series, uint64_t start, uint64_t time, double value,
                             Changes& changes) {
   const MutexLock lock(mutex_);
-  // The series age by the times of the points, so they aren't forgotten while a backlog waits.
+  // Series expire by their points' timestamps, so they aren't forgotten while a backlog waits.
   const auto present = static_cast<uint64_t>(clock_.wall().time_since_epoch().count());
   const SteadyTime now = newest_ = std::max(newest_, SteadyTime(Duration(std::min(time, present))));
   series_.forget(now - lifetime_);

@@ -113,7 +113,7 @@ class LogItem {
   std::string own_tags;
 
   std::string json(const SharedTags& shared) const {
-    if (budget_.is_exceeded()) return {};  // The item is refused, and its text would take far more.
+    if (budget_.is_exceeded()) return {};  // Don't build the large text of a refused item.
     std::string text = "{";
     shared.write(members_, append_member, text);
     text.back() = '}';
@@ -220,7 +220,8 @@ Payloads log_payloads(std::string_view encoded, const std::string& host, OutputB
     const LogResource of_resource(attributes);
     for (const auto& scope : resource.read().scopes) {
       otlp::Attributes of_scope = scope.read().scope.read().attributes;
-      // Sharing the attributes of a scope costs as much as reading the resource again.
+      // Merging a scope's attributes once for all its records costs as much as rereading the
+      // resource.
       std::optional<SharedTags> joined;
       if (of_scope.size() * scope.read().items.size() > attributes.size())
         joined = shared_members(attributes, std::exchange(of_scope, {}));

@@ -7,7 +7,7 @@
 
 namespace alloy::otelcol::exporter_datadog {
 
-// `host` is that of records that name none.
+// Converts logs to payloads. `host` is the default for records without a host name.
 Payloads log_payloads(std::string_view encoded, const std::string& host, OutputBudget& budget);
 
 }  // namespace alloy::otelcol::exporter_datadog

@@ -46,12 +46,12 @@ std::string number_tag(double value) {
   return text;
 }
 
-// The number of values.
+// Converts a count to an integer, clamped to the range from 0 to 2^62.
 uint64_t whole_number(double count) {
   return count > 0 ? static_cast<uint64_t>(std::min(count, 0x1p62)) : 0;
 }
 
-// Everything about a point but its value.
+// The name, host, tags and times of a data point, without its value.
 struct PointFrame {
   std::string name;
   std::string host;
@@ -93,7 +93,7 @@ class MetricWriter {
   void add(const otlp::Metric& metric, const otlp::SummaryDataPoint& point,
            const PointFrame& frame);
 
-  // The counters only advance with payloads that have been taken.
+  // The changes to the counters are undone unless take() has returned the payloads.
   ~MetricWriter() { deltas_.undo(made_.changes); }
   Payloads take();
 
@@ -195,7 +195,7 @@ void MetricWriter::add(const otlp::Metric& metric, const otlp::HistogramDataPoin
   if (mode == HistogramMode::nobuckets) return;
   Sketch sketch(budget_);
   for (uint32_t i = 0; i < point.bucket_counts.size(); ++i) {
-    // Each bucket has a copy of the frame, even if it goes into the sketch.
+    // Each bucket is charged for a copy of the point's metadata, even if it goes into the sketch.
     if (!budget_.take(frame.bytes())) return;
     const double infinity = std::numeric_limits<double>::infinity();
     const double lower = i > 0 ? point.explicit_bounds[i - 1] : -infinity;
@@ -220,7 +220,8 @@ void MetricWriter::add(const otlp::Metric& metric, const otlp::HistogramDataPoin
 void MetricWriter::add(const otlp::Metric& metric, const otlp::ExponentialHistogramDataPoint& point,
                        const PointFrame& frame) {
   if (metric.exponential_histogram.read().temporality != otlp::Temporality::delta) {
-    // As in Grafana Alloy, they are refused, because their buckets may change between two points.
+    // As in Grafana Alloy, cumulative ones are refused, since their buckets may change between
+    // points.
     ++made_.refused;
     return;
   }

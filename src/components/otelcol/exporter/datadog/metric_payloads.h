@@ -14,8 +14,8 @@ struct MetricContext {
   uint64_t running_since = 0;  // The program's start, in Unix nanoseconds.
 };
 
-// Counters change `deltas`, so the same telemetry must not be converted twice. They are put
-// back if the budget is exceeded.
+// Converting counters updates `deltas`, so the same telemetry must not be converted twice. The
+// updates are undone if the budget is exceeded.
 Payloads metric_payloads(std::string_view encoded, const MetricArguments& arguments,
                          const MetricContext& context, Deltas& deltas, OutputBudget& budget);
 

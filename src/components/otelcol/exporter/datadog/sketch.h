@@ -28,7 +28,7 @@ class Sketch {
   // Encodes a datadog.agentpayload.SketchPayload.Sketch.Dogsketch.
   ProtobufWriter message(int64_t unix_seconds) const;
 
-  // The number of a value's bucket, and where a bucket begins.
+  // These convert a value to its bucket's number, and that number to the bucket's start.
   static int key_of(double value);
   static double begin_of(int key);
 

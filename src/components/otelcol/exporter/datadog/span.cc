@@ -105,7 +105,7 @@ void add_status_tags(const otlp::Status& status, DatadogSpan& made) {
   }
 }
 
-// Existing tags are kept.
+// Adds the attributes to the span as tags, without overwriting existing tags.
 void add_attribute_tags(const otlp::Attributes& attributes, DatadogSpan& made) {
   for (const otlp::KeyValue& pair : attributes) {
     std::string name = meta_name(pair.key);
@@ -122,7 +122,7 @@ void add_attribute_tags(const otlp::Attributes& attributes, DatadogSpan& made) {
   }
 }
 
-// Statements can contain confidential data.
+// Hides the literals in database statements, which may contain confidential data.
 void hide_literals(DatadogSpan& made) {
   if (made.type != "sql" && made.type != "cassandra") return;
   const std::string clean = without_literals(made.resource);

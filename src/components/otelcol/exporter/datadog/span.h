@@ -51,7 +51,7 @@ struct DatadogSpan {
 struct SpanResource {
   SpanResource(const otlp::Attributes& resource, Scratch& scratch);
 
-  const otlp::Attributes attributes;  // The names that spans take from here are truncated.
+  const otlp::Attributes attributes;  // Values that spans use as names are truncated.
   std::map<std::string_view, const otlp::AnyValue*> by_key;
   const SharedTags tags;
 };

@@ -18,7 +18,7 @@ class SpanLookup {
   SpanLookup(const otlp::Span& span, const SpanResource& resource)
       : span_(span), resource_(resource) {}
 
-  // The first of these names that has a value.
+  // Returns the value of the first of these attributes that has one.
   std::string get(std::initializer_list<std::string_view> names) const;
   const otlp::Span& span() const { return span_; }
 

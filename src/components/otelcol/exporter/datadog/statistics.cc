@@ -40,7 +40,7 @@ class PackWriter {
     if (size < 16) {
       out_ += static_cast<char>(small | size);
     } else {
-      // The form with four bytes of size follows the one with two.
+      // MessagePack's type code for a 32-bit size is that for a 16-bit size plus one.
       put(large + 1, size, 4);
     }
   }

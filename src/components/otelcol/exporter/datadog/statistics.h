@@ -24,7 +24,7 @@ class DurationSketch {
 
 class Statistics {
  public:
-  // The sender of the spans.
+  // Identifies the application that sent the spans.
   struct Sender {
     std::string host;
     std::string environment;

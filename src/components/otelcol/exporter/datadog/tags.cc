@@ -96,7 +96,7 @@ std::string host_by_cloud(const otlp::Attributes& resource) {
   const std::string id = attribute_text(resource, "host.id");
   const std::string name = attribute_text(resource, "host.name");
   if (cloud == "aws") {
-    // Names that AWS gives by itself are not unique.
+    // AWS's default host names are not unique.
     const bool is_usual = name.starts_with("ip-") || name.starts_with("domu");
     return !name.empty() && !is_usual ? name : id;
   }

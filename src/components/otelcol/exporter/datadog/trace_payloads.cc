@@ -102,7 +102,7 @@ std::vector<TraceWriter::Chunk> TraceWriter::write_chunks(Trace& trace) {
   const int priority = static_cast<int>(chosen.value_or(1));
   const bool has_error = std::ranges::any_of(trace, &DatadogSpan::is_error);
   if (priority < 0 || (priority == 0 && !has_error)) return {};
-  // The mechanism of the decision: the user, or the sampler of OTLP.
+  // Datadog's tag for who decided to keep the trace: the user (-4), or the OTLP sampler (-9).
   if (priority > 0) trace.front().meta["_dd.p.dm"] = chosen ? "-4" : "-9";
   ProtobufWriter frame;
   frame.number(1, static_cast<uint64_t>(priority));

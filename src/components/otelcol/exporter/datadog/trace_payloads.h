@@ -9,7 +9,7 @@
 namespace alloy::otelcol::exporter_datadog {
 
 struct TraceContext {
-  std::string host;  // The host of traces that have none.
+  std::string host;  // The default host name for traces.
   std::string program_version;
 };
 

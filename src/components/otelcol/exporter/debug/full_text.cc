@@ -26,7 +26,7 @@ std::string time_text(uint64_t unix_nano) {
   return layout.format({.seconds = seconds, .nanoseconds = static_cast<int32_t>(rest)});
 }
 
-// The name of a number; empty if it has none.
+// Returns the name of an enum value, or an empty text if it has none.
 template <size_t Count>
 std::string_view name_in(const std::array<std::string_view, Count>& names, uint32_t number) {
   return number < Count ? names[number] : std::string_view();

@@ -13,7 +13,7 @@ namespace alloy::otelcol::exporter_debug {
 // The class is thread-safe.
 class Sampler {
  public:
-  // `thereafter` of 0 lets no more through.
+  // If `thereafter` is 0, only the first `initial` messages pass.
   Sampler(int64_t initial, int64_t thereafter) : initial_(initial), thereafter_(thereafter) {}
 
   bool lets_through(std::string_view message, SteadyTime now) {

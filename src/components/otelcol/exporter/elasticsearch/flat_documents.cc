@@ -27,7 +27,7 @@ class FlatFields {
   }
   void add_all(std::string_view path, const otlp::Attributes& attributes) {
     for (const otlp::KeyValue& pair : attributes) {
-      // Each member repeats the names above it.
+      // Each flattened name repeats its parents' path, which is charged to the budget.
       if (!budget_.take(path.size())) return;
       add(joined_name(path, pair.key), pair.value);
     }
@@ -81,7 +81,7 @@ class FlatFields {
   std::map<std::string, otlp::AnyValue> fields_;
 };
 
-// All links are one text of JSON.
+// Returns all links of the span as one JSON text.
 std::string links_text(const otlp::Span& span) {
   std::string text = "[";
   for (const auto& link : span.links) {

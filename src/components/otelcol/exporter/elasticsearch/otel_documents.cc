@@ -43,7 +43,7 @@ void join_places(std::vector<otlp::KeyValue>& attributes, Scratch& scratch) {
   attributes.insert(attributes.end(), joined.begin(), joined.end());
 }
 
-// `first` takes precedence over an attribute with the same key.
+// The pairs in `first` take precedence over attributes with the same key.
 void write_attributes(const otlp::Attributes& all, uint32_t dropped, DocumentWriter& out,
                       std::vector<otlp::KeyValue> first = {}) {
   for (const otlp::KeyValue& pair : all)
@@ -93,7 +93,7 @@ void write_body(const AnyValue& body, DocumentWriter& out) {
   } else if (is_map(body) || std::ranges::all_of(body.as_array(), is_map)) {
     out.value("structured", body);
   } else {
-    // The field only takes objects.
+    // The field "structured" only takes objects, so other values are wrapped in one.
     out.begin_object("structured");
     out.value("value", body);
     out.end();

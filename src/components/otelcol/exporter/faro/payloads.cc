@@ -293,7 +293,7 @@ class Grouped {
     size_t items = 0;
   };
   OutputBudget& budget_;
-  std::map<std::string, size_t> places_;  // The index in groups_ for each meta.
+  std::map<std::string, size_t> places_;  // The index in groups_ for each Faro `meta` object.
   std::vector<Group> groups_;
 };
 

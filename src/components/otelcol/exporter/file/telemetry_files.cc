@@ -32,7 +32,7 @@ std::optional<Rotation> rotation_of(const Arguments& arguments) {
                   .uses_local_time = a.localtime};
 }
 
-// The resources of a batch by the value of an attribute; those without it under no name.
+// A batch's resources, grouped by an attribute's value; those without it go to `others`.
 struct Sorted {
   std::map<std::string, std::string> groups;
   std::string others;
@@ -63,7 +63,7 @@ Sorted sort_by(const std::string& attribute, const otlp::Batch& batch) {
   return {};
 }
 
-// The folders of groups are made when their files are.
+// Creates the output folder. With `group_by`, a group's folder is only made with its file.
 Result<> create_folders(const Arguments& arguments) {
   const std::string& digits = arguments.directory_permissions;
   mode_t mode = 0;
@@ -116,7 +116,7 @@ Result<std::string> TelemetryFiles::path_of(std::string_view group) const {
   const size_t star = arguments_.path.find('*');
   const std::string prefix = arguments_.path.substr(0, star);
   const std::string suffix = arguments_.path.substr(star + 1);
-  // Dots at the ends of the group may join those around the star.
+  // Dots at the ends of the group name may form ".." with those around the path's "*".
   const std::string joined = fmt::format("{}{}{}", prefix.substr(prefix.rfind('/') + 1), group,
                                          suffix.substr(0, suffix.find('/')));
   if (!is_harmless_in_path(joined) || (group.contains('/') && !is_harmless_in_path(group))) {

@@ -24,7 +24,7 @@ class TelemetryFiles {
 
   struct Outcome {
     size_t written = 0;  // The number of items written.
-    size_t dropped = 0;  // Items of resources without a group.
+    size_t dropped = 0;  // Items whose resource lacks the attribute to group by.
     size_t failed = 0;   // Items of groups whose file couldn't be written while others could.
     std::string problem;
   };
@@ -56,7 +56,7 @@ class TelemetryFiles {
   Arguments arguments_ GUARDED_BY(mutex_);
   std::optional<Rotation> rotation_ GUARDED_BY(mutex_);
   std::map<std::string, Open> files_ GUARDED_BY(mutex_);
-  // Hashes of the paths that were opened: only the first time a file begins empty.
+  // Hashes of the paths opened so far. A file is only truncated when it is first opened.
   std::unordered_set<size_t> begun_ GUARDED_BY(mutex_);
   uint64_t uses_ GUARDED_BY(mutex_) = 0;
   bool is_open_ GUARDED_BY(mutex_) = false;

@@ -130,7 +130,8 @@ class GoogleSender final : public PieceWriter {
       {
         const MutexLock lock(mutex_);
         if (described_.contains(key)) continue;
-        // Senders choose the names. Describing a metric again does no harm.
+        // The set is limited because clients choose the names. Describing a metric twice is
+        // harmless.
         if (described_.size() >= described_max) described_.clear();
         described_.insert(key);
       }

@@ -116,7 +116,7 @@ std::string struct_bytes(const otlp::Attributes& map) {
   return message;
 }
 
-// Attributes that stand for messages of Google's are maps, or texts with their JSON.
+// An attribute that holds one of Google's message types is either a map or a JSON text.
 Result<JsonDocument> json_of(const AnyValue& value) {
   std::string json;
   value.append_text(json);
@@ -167,7 +167,7 @@ ProtobufWriter http_request(const JsonNode& node) {
   return message;
 }
 
-// Everything of an entry but its payload.
+// Encodes all fields of a log entry except its payload.
 Result<ProtobufWriter> entry_frame(const otlp::LogRecord& record, const std::string& log_name,
                                    const std::string& project, Labels labels, WallTime now) {
   ProtobufWriter entry;

@@ -49,7 +49,7 @@ void add_counters(const ScopeMetrics& scope, Scratch& scratch) {
   }
 }
 
-// Returns the attributes of the new point, whose value is 1.
+// Adds an info metric with the value 1, and returns its point's attributes.
 otlp::Attributes& add_info(const ScopeMetrics& scope, std::string_view name, uint64_t time,
                            Scratch& scratch) {
   otlp::Metric& metric =
@@ -72,7 +72,7 @@ std::string managed_name(const otlp::Metric& metric, std::string_view part,
   const bool is_counter = metric.sum.exists() && metric.sum.read().is_monotonic;
   const bool is_gauge = !is_counter && (metric.gauge.exists() || metric.sum.exists());
   const bool is_unknown = has_unknown_type(metric) && (is_counter || metric.gauge.exists());
-  // Both series of an unknown metric have the same name.
+  // A metric of unknown type is sent as two series, which get the same name.
   const MetricKind kind = is_gauge                    ? MetricKind::gauge
                           : is_counter && !is_unknown ? MetricKind::counter
                                                       : MetricKind::other;

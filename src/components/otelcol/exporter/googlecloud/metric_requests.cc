@@ -126,7 +126,7 @@ class MetricConverter {
         }
         std::string series = fmt::format("{}\n{}", series_prefix, name);
         for (const auto& [label, value] : labels) series += fmt::format("\n{}={}", label, value);
-        // The name of each point is made from the metadata.
+        // Each point's name is made from the metadata, so the budget is charged for it per point.
         if (!budget_.take(series.size() + metric.metadata.size())) return;
         const PointFrame frame{metric, name, std::move(labels), std::move(series), is_cumulative};
         add(point, frame, each);
@@ -250,7 +250,7 @@ class MetricConverter {
     if (!settled) return;
     const std::span<const double> numbers = settled->numbers;
     std::vector<uint64_t> counts = to_counts(numbers.subspan(2));
-    counts.push_back(0);  // Nothing is above the last bucket.
+    counts.push_back(0);  // The overflow bucket is empty.
     ProtobufWriter options;
     if (positive.bucket_counts.empty()) {
       constexpr double zero = 0;

@@ -18,7 +18,7 @@ struct GoogleRequest {
   size_t items = 0;
 };
 
-// Requests, and the items that Google has no form for.
+// The requests built from a batch, and the count of items that Google's API can't represent.
 struct GoogleRequests {
   std::vector<GoogleRequest> requests;
   size_t refused = 0;

@@ -91,7 +91,7 @@ std::string attribute_value(const AnyValue& value) {
   return message;
 }
 
-// The last value of a name counts.
+// If an attribute name occurs twice, its last value is used.
 ProtobufWriter SpanWriter::attributes_message(std::vector<const otlp::KeyValue*> pairs,
                                               size_t dropped) const {
   std::map<std::string, std::string> values;

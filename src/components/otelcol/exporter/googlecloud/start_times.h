@@ -1,5 +1,5 @@
-// Counters need a time at which they began. Those that don't tell begin with their first point,
-// whose value all later ones are counted from.
+// Counters need a start time. Those without one start at their first point, whose value is
+// subtracted from all later points.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ struct CumulativePoint {
   uint64_t start = 0;  // Unix nanoseconds, or 0 if unknown.
   uint64_t time = 0;
   std::vector<double> numbers;
-  // An exponential histogram gains buckets at both ends. They are the numbers from the fourth on.
+  // An exponential histogram gains buckets at both ends. Its buckets begin at `numbers[3]`.
   struct Buckets {
     int32_t scale = 0;
     int32_t offset = 0;  // The index of the first bucket.
@@ -43,7 +43,7 @@ class StartTimes {
   static constexpr Duration idle_max = 20min;
 
   struct Series {
-    CumulativePoint base;         // Its time is the start time of later points.
+    CumulativePoint base;         // The point whose time later points start at.
     CumulativePoint former_base;  // The previous base, for a request retried after a reset.
     CumulativePoint last;
     SteadyTime seen;

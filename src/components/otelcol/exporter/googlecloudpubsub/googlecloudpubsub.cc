@@ -137,7 +137,7 @@ class PubSubSender final : public RequestSender {
         clock_(component.clock) {}
 
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    // Sent parts are only counted, so a retry after a reload must split the request as before.
+    // Only the number of sent parts is kept, so a retry after a reload must split as before.
     using Ordering = std::optional<OrderingArguments>;
     const auto ordering = *request.parts_sent > 0
                               ? std::static_pointer_cast<Ordering>(*request.kept)

@@ -10,8 +10,8 @@
 namespace alloy::otelcol::exporter_kafka {
 namespace {
 
-// Each half repeats its resource, and no cut helps if that is too large by itself. So all halves
-// of a message, and their halves, may together have this multiple of its size.
+// Splitting a message repeats its resource in each half, and can't help if the resource alone is
+// too large. So all parts together are limited to this multiple of the message's size.
 constexpr double halves_growth_max = 64;
 
 Refusal refusal_for(std::string message, bool is_permanent,

@@ -25,7 +25,7 @@ using wire::ZipkinForm;
 using Key = MessageSettings::Key;
 using Place = std::pair<std::string, std::string>;  // A message's topic and key.
 
-// Brokers refuse a longer name, and the rest of one would be copied for each item.
+// Brokers refuse longer topic names, and the excess would be copied for each item.
 constexpr size_t topic_bytes_max = 249;
 
 Result<Encoding> parse_encoding(const std::string& name, otlp::Signal signal) {
@@ -49,7 +49,7 @@ std::vector<std::string> all_metadata_of(const ExportRequest& request, std::stri
   return values == nullptr ? std::vector<std::string>() : *values;
 }
 
-// Returns the first value, or an empty text.
+// Returns the first value of a header in the sender's request, or an empty text.
 std::string metadata_of(const ExportRequest& request, std::string name) {
   const std::vector<std::string> values = all_metadata_of(request, std::move(name));
   return values.empty() ? std::string() : values.front();
@@ -237,7 +237,7 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
     }
   }
   MessageSettings effective = settings;
-  // The sender's key is added last, or it would be copied and compared for each item.
+  // The key from the client's metadata is added last, to avoid copying and comparing it per item.
   const std::string key = metadata_of(request, settings.key_from_metadata_key);
   Place usual = {settings.topic, ""};
   if (const std::string topic = metadata_of(request, settings.topic_from_metadata_key);
@@ -259,7 +259,7 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
     if (budget.is_exceeded()) break;
   }
   made.messages = messages.take();
-  // The library copies the headers into each message. The caller asks the budget.
+  // librdkafka copies the headers into each message. The caller checks if the budget is exceeded.
   for (const auto& [name, value] : made.headers)
     (void)budget.take((sizeof name + name.size() + value.size()) * made.messages.size());
   return made;
@@ -268,8 +268,8 @@ Result<KafkaMessages> make_messages(const ExportRequest& request, const MessageS
 Result<std::vector<KafkaMessage>> halves_of(const KafkaMessage& message, otlp::Signal signal,
                                             Encoding encoding) {
   const std::string& encoded = encoding == Encoding::otlp_proto ? message.value : message.source;
-  // The whole message fitted into a budget. Its halves repeat the topic, key and resource, and
-  // Zipkin's spans are charged twice.
+  // The budget is generous, since the whole message already fitted one. Both halves repeat the
+  // topic, key and resource, and Zipkin's spans are charged twice.
   OutputBudget budget(4 * (sizeof message + message.bytes()));
   OutputList<KafkaMessage> halves(budget);
   // A resource that is too large mustn't take others with it.

@@ -49,7 +49,7 @@ struct KafkaMessage {
   std::string key;  // Empty if the message has no key.
   std::string value;
   size_t items = 0;
-  // The OTLP of several items, if the value has another encoding. Halves are made from it.
+  // The items as OTLP, if there are several and `value` has another encoding; used for splitting.
   std::string source = {};
 
   size_t bytes() const { return topic.size() + key.size() + value.size() + source.size(); }

@@ -165,7 +165,7 @@ Result<> LibraryProducer::start() {
 
 LibraryProducer::~LibraryProducer() {
   if (client_ == nullptr) return;
-  // The remaining data is in the exporter's queue.
+  // Unsent messages can be purged, since the exporter's queue still has them.
   library_.purge(client_, RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT);
   library_.destroy(client_);
 }
@@ -207,7 +207,7 @@ void LibraryProducer::on_event(rd_kafka_t*, rd_kafka_event_t* event, void* opaqu
 void LibraryProducer::note_error(rd_kafka_resp_err_t code, std::string_view text) {
   std::string problem = kafka::explained(text);
   options_.logger.warn("Kafka", {{"err", problem}});
-  if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // This error only sums up others.
+  if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;  // Only sums up the brokers' errors.
   const MutexLock lock(mutex_);
   connection_problem_ = std::move(problem);
 }
@@ -317,7 +317,7 @@ Task<Result<>> LibraryProducer::refresh_topics(StopToken stop) {
   co_return fail("context canceled");
 }
 
-// Returns the topics that the brokers would have to create, if they mustn't.
+// Returns the topics that don't exist, if the brokers aren't allowed to create them.
 Task<Result<std::set<std::string>>> LibraryProducer::missing_topics(const KafkaMessages* messages,
                                                                     size_t first, StopToken stop) {
   std::set<std::string> unknown;

@@ -40,7 +40,7 @@ Result<> add_producer(const ProducerArguments& producer, Settings& settings) {
   }
   settings.emplace_back("compression.codec", compression);
   if (producer.compression_params && producer.compression_params->level) {
-    // zstd has levels up to 22, but the library takes only these; -1 is the codec's default.
+    // librdkafka only takes levels up to 12, although zstd has 22. -1 is the codec's default.
     const auto level = std::clamp<int64_t>(*producer.compression_params->level, -1, 12);
     settings.emplace_back("compression.level", std::to_string(level));
   }

@@ -17,7 +17,7 @@ struct ProducerSettings {
   std::optional<KafkaTokenSource> tokens;
 };
 
-// Fails for what the library can't do.
+// Fails for arguments that librdkafka doesn't support.
 Result<ProducerSettings> producer_settings_of(const Arguments& arguments);
 
 }  // namespace alloy::otelcol::exporter_kafka

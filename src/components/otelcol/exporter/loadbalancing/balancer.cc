@@ -13,7 +13,7 @@ namespace alloy::otelcol::loadbalancing {
 namespace {
 
 constexpr std::string_view port_default = "4317";
-// Other backends are asked again after this time to take over the rest of a removed one.
+// The pause between attempts to hand a removed backend's unsent data to the other backends.
 constexpr Duration handover_pause = 1s;
 // Routing copies what it works on, so a larger request is routed piece by piece.
 constexpr size_t piece_bytes = 4 << 20;
@@ -131,7 +131,7 @@ std::string Balancer::claim_folder(std::string_view name) {
 
 Balancer::BackendPointer Balancer::add_backend(std::string name, std::string folder) {
   const std::string part = "backends/" + folder;
-  // The folder tells the next run that this backend existed, wherever its queues are.
+  // After a restart, this folder shows that the backend existed, wherever its queues are.
   std::error_code ignored;
   std::filesystem::create_directories(options_.data_path + "/" + part, ignored);
   const auto backend = folders_[folder] = std::make_shared<Backend>();
@@ -200,7 +200,7 @@ void Balancer::retire(Backend& backend) {
   options_.metrics.remove_all_with({"endpoint", backend.name});
 }
 
-// A queue takes over what its namesake in another balancer's folder has for this destination.
+// A queue inherits this destination's backlog from the same-named queue of another balancer.
 std::vector<std::string> Balancer::find_leftovers() const {
   queue::FileSystem& files = queue::real_file_system();
   const auto backends_in = [&](const std::string& folder) {
@@ -322,8 +322,8 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
     for (const RoutedPart& part : parts->rest_of(request.signal, piece)) {
       const BackendPointer& backend = routes->backends[part.owner];
       const DeliveryPointer delivery = delivery_for(backend, part.owner, parts, whole);
-      // A queue only checks its size for the first piece, and none may overtake one that it
-      // refused.
+      // A queue only checks its size limit for a request's first piece. If it refuses that, no
+      // later piece may be added.
       const auto [answer, is_first] = answers.try_emplace(part.owner);
       Result<>& taken = answer->second;
       const bool is_admitted = !is_first && request.admit == Admit::within_size;
@@ -348,7 +348,7 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
     if (timeout_ > 0s) timeout = timeout_;
   }
   const Wake wake = co_await outcome->settled.wait(std::move(stop), timeout);
-  // What is refused for good doesn't come again.
+  // A permanently refused request isn't sent again, so it needn't be remembered.
   if (wake != Wake::notified || (outcome->refusal && !outcome->refusal->is_permanent))
     for (auto& [key, parts] : pieces) failed_requests_.remember(key, std::move(parts));
   if (wake == Wake::notified) co_return outcome->refusal;

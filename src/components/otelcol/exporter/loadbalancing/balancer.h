@@ -1,7 +1,5 @@
-// The backends behind a ring, each with queues of its own, and the way of telemetry to them.
-//
-// A backend that is no longer there gives what its queues still have to the others. So does one
-// that an earlier run of the program has left behind.
+// Routes telemetry to the backends on a hash ring, each of which has its own queues. A backend that
+// is removed, even before a restart, gives its queued data to the others.
 #pragma once
 
 #include <map>
@@ -33,8 +31,8 @@ class Balancer final : public RequestSender {
 
  private:
   struct Backend {
-    std::string name;    // The name in the ring, or empty.
-    std::string folder;  // The folder of its queues.
+    std::string name;    // Its name in the hash ring, or empty.
+    std::string folder;  // The folder of the backend's queues.
     std::shared_ptr<ExporterInput> input;
     StopSource stop;
     std::atomic<bool> is_retired = false;

@@ -13,7 +13,7 @@ namespace alloy::otelcol::loadbalancing {
 class HashRing {
  public:
   HashRing() = default;
-  // Names count as they are written: "a" and "a:4317" lie in different places.
+  // Names are hashed as written, so "a" and "a:4317" get different positions on the ring.
   explicit HashRing(const std::vector<std::string>& names);
 
   bool empty() const { return points_.empty(); }

@@ -35,7 +35,8 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
       };
       TRY(next_resolver_, make_resolver(arguments.resolver, options(), found));
       ++resolvers_made_;
-      // The former backends go on until the new ones are found, but not for another tenant.
+      // The old backends stay in use until the new ones are resolved, unless the tenant has
+      // changed.
       if (resolver_ && !arguments.resolver.fixed && destination.address != destination_.address &&
           outgoing::changes_owner({destination_}, {destination}))
         balancer_->set_backends({}, resolver_->name());

@@ -1,4 +1,4 @@
-// Cuts telemetry into what each backend gets.
+// Splits telemetry into one part per backend.
 #pragma once
 
 #include <optional>

@@ -25,7 +25,7 @@ struct TakenParts {
   std::vector<std::atomic<bool>> is_taken;   // One flag per backend on the ring.
   std::shared_ptr<const TakenParts> former;  // An earlier, different split of the request.
 
-  // Returns the parts that nobody has taken.
+  // Returns the parts of the request that no backend has accepted.
   std::vector<RoutedPart> rest_of(otlp::Signal signal, std::string_view encoded) const {
     std::string rest;
     if (former) {
@@ -52,7 +52,7 @@ class FailedRequests {
     requests_.emplace_back(request, std::move(parts));
     if (requests_.size() > requests_max) requests_.pop_front();
   }
-  // Returns null for a new request. The same request counts as new after this call.
+  // Removes and returns the parts of the request that backends have taken, or null if it is new.
   std::shared_ptr<TakenParts> claim(size_t request) {
     const MutexLock lock(mutex_);
     const auto found = std::ranges::find(requests_, request, &Entry::first);

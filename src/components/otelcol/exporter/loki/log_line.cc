@@ -24,7 +24,7 @@ using otlp::KeyValue;
 constexpr otlp::JsonSpelling line_spelling = {
     .append_text = [](std::string_view text, std::string& out) { append_json_text(text, out); }};
 
-// Writes the members that are there.
+// Writes a JSON object, leaving out absent members.
 class JsonLine {
  public:
   explicit JsonLine(std::string& out) : out_(out) { out_ += '{'; }
@@ -75,7 +75,7 @@ void append_json_line(const LineParts& parts, std::string& out) {
   line.end();
 }
 
-// Pairs of logfmt; what is nested becomes one pair a leaf, with its path as the key.
+// Writes logfmt pairs. Nested values become one pair per leaf, with its path as the key.
 class LogfmtLine {
  public:
   explicit LogfmtLine(OutputBudget& budget) : budget_(budget) {}

@@ -13,7 +13,7 @@ enum class LineFormat : uint8_t { json, logfmt, raw };
 
 struct LineParts {
   const otlp::LogRecord& record;
-  // As in `resource`, attributes that became labels are omitted.
+  // The record's attributes without those that became labels, and likewise for `resource`.
   const otlp::Attributes& attributes;
   const otlp::Attributes& resource;
   const otlp::Scope& scope;

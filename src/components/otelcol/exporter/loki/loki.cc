@@ -55,8 +55,8 @@ size_t count_values(const otlp::Attributes& attributes) {
 
 using Logs = otlp::Lazy<otlp::Telemetry<otlp::LogRecord>>;
 
-// Each line has the values of its resource and scope. Sorting and writing one takes longer than
-// copying its few bytes, so each counts with a fixed size besides them.
+// Each line repeats the attributes of its resource and scope. Sorting and writing one costs more
+// than copying its few bytes, so each is charged a fixed extra size.
 void charge_repeated_values(const Logs& logs, otlp::RequestBudget& budget) {
   constexpr size_t value_bytes = 16;
   for (const auto& resource : logs.read().resources) {
@@ -114,7 +114,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     return writer;
   }
 
-  // The number that identifies a writer doesn't cover the tenants that stages set.
+  // Returns the writers that must not get the batch. Their numbers omit tenants that stages set.
   std::vector<uint64_t> excluded_writers(const otlp::Batch& batch) const {
     if (!batch.client || batch.client->withheld_from.empty()) return {};
     std::vector<uint64_t> numbers;

@@ -15,7 +15,7 @@ using otlp::AnyValue;
 
 constexpr std::string_view attribute_labels_hint = "loki.attribute.labels";
 constexpr std::string_view resource_labels_hint = "loki.resource.labels";
-// These attributes are instructions and never part of a line.
+// These attributes are hints for the exporter, and never become part of the log line.
 constexpr std::array<std::string_view, 4> hints = {attribute_labels_hint, resource_labels_hint,
                                                    "loki.tenant", "loki.format"};
 constexpr std::string_view level_attribute = "level";

@@ -18,7 +18,7 @@ namespace {
 constexpr int64_t nanoseconds_in_millisecond = 1'000'000;
 // Prometheus' width for the bucket around zero.
 constexpr double zero_threshold = 1e-128;
-// More empty buckets than that are cheaper left out than listed.
+// A longer gap of empty buckets is cheaper to skip than to list.
 constexpr size_t empty_buckets_max = 2;
 
 int64_t to_ms(uint64_t unix_nano) {
@@ -293,7 +293,7 @@ void Converter::add_exponential(const otlp::ExponentialHistogramDataPoint& point
     ++dropped_;
     return;
   }
-  // A bucket takes one byte in the request.
+  // A bucket may take only one byte in the request, so its converted size is charged.
   const size_t count =
       point.positive.read().bucket_counts.size() + point.negative.read().bucket_counts.size();
   if (!budget_.add_bytes(count * sizeof(int64_t))) return;
@@ -351,7 +351,7 @@ void Converter::add_metric(const otlp::Metric& metric) {
       dropped_ += data.points.size();
       return;
     }
-    // Reading a point takes memory too.
+    // Decoding a data point takes memory too, so the budget is checked first.
     for (const auto& point : data.points)
       if (!budget_.is_exceeded()) add(point.read());
   };

@@ -34,7 +34,7 @@ class Converter {
   // Types and start times are kept whatever the arguments say, for components that aggregate.
   DeclaredTypes& types() { return types_; }
   std::span<const CreatedTimestamp> starts() const { return starts_; }
-  // Data points that Prometheus has no place for: deltas.
+  // Counts data points that Prometheus can't represent: deltas.
   size_t dropped() const { return dropped_; }
 
  private:
@@ -53,11 +53,11 @@ class Converter {
   void add_summary(const otlp::SummaryDataPoint& point);
   void add_exemplar(const Series* series, const otlp::Exemplar& exemplar);
 
-  // Labels for attributes; an attribute wins over an earlier one and over what is there.
+  // Adds attributes as labels. A later attribute overrides earlier ones and existing labels.
   void add_labels(const otlp::Attributes& attributes, Labels& labels);
   Labels labels_of(const otlp::Attributes& attributes);
   void add_info(const Labels& labels, int64_t time_ms = OfferedSample::now);
-  // Returns null once the budget is exceeded.
+  // Returns the series, or null once the memory budget is exceeded.
   const Series* series(std::string_view suffix, const Labels& labels,
                        std::string_view extra_name = {}, std::string_view extra_value = {});
   // Adds a sample. counting() also adds a zero at the counter's start time, if configured.

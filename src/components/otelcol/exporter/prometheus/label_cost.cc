@@ -40,8 +40,8 @@ struct LabelledPoints {
 
 }  // namespace
 
-// The texts of labels are kept once for all series, so they cost time and little memory. But they
-// are sent with each series, so what is beyond the size of real ones counts in full.
+// Label texts are stored once for all series, so they cost time but little memory. They are sent
+// with each series, though, so bytes beyond a realistic size count in full.
 size_t cost_of_series(size_t label_bytes) {
   constexpr size_t reads_per_copy = 16;
   constexpr size_t usual_bytes_max = 32 << 10;  // A Java class path alone can have tens of KiB.

@@ -15,13 +15,13 @@ enum class IfLate : unsigned char { dropped, moved, sent };
 // A sample that hasn't yet been compared with the newest one of its series.
 struct OfferedSample {
   static constexpr int64_t no_start = INT64_MIN;
-  static constexpr int64_t now = INT64_MAX;  // The time at which the batch goes on.
+  static constexpr int64_t now = INT64_MAX;  // Stands for the time when the batch is forwarded.
 
   const Series* series = nullptr;
   int64_t time_ms = 0;
-  int64_t start_ms = no_start;  // The start that is to be marked by a zero.
+  int64_t start_ms = no_start;  // The start time, to be sent as a zero sample.
   double value = 0;
-  const NativeHistogram* histogram = nullptr;  // If set, it replaces `value`.
+  const NativeHistogram* histogram = nullptr;  // If set, it is used instead of `value`.
   IfLate if_late = IfLate::dropped;
 };
 

@@ -101,7 +101,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
 
  private:
   Result<> take(const otlp::Batch& batch) override {
-    if (batch.signal != otlp::Signal::metrics) {  // Others are dropped, as in Grafana Alloy.
+    if (batch.signal != otlp::Signal::metrics) {  // Other signals are dropped, as in Grafana Alloy.
       not_metrics_.add(static_cast<double>(batch.items));
       return {};
     }
@@ -125,7 +125,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     return {};
   }
 
-  // A series needs far more memory than it is charged, so a splittable batch gets a small budget.
+  // A series takes far more memory than is counted, so splittable batches get a small budget.
   otlp::RequestBudget budget_for(const otlp::Batch& batch) const {
     using otlp::RequestBudget;
     const uint64_t limit = RequestBudget::memory_limit();
@@ -150,7 +150,7 @@ class Input final : public ExportedReceiver<otlp::Batch>,
         .add(static_cast<double>(failures));
   }
 
-  // A large push comes in many batches, and only its beginning has met the receiver's check.
+  // Memory is checked here too, since the receiver only checks it at the start of a large push.
   bool lacks_memory_for(const Converter& converter) const REQUIRES(mutex_) {
     constexpr size_t harmless_series = 1000;
     if (memory_ == nullptr || !memory_->is_at_least(MemoryLevel::full)) return false;
@@ -160,15 +160,17 @@ class Input final : public ExportedReceiver<otlp::Batch>,
     return new_series > harmless_series;
   }
 
-  // Checking, passing on and remembering are one step. Otherwise, two batches could both pass the
-  // check and then overtake each other. Returns the number of series.
+  // Checks the samples' order, forwards them and records their times under one lock, or two batches
+  // could both pass the check and overtake each other. Returns the number of series.
   Result<size_t> pass_news(Converter& converter, const otlp::Batch& batch, Duration gc_frequency) {
     const MutexLock lock(mutex_);
     times_.tidy(clock_.steady(), to_unix_milliseconds(clock_.wall()), gc_frequency);
-    // The backlog of a returning tenant is older than the samples that the other tenant has got.
+    // If the tenant changed back, its backlog is older than the samples seen, so their times are
+    // reset.
     if (const uint64_t former = owners_.present().number; owners_.follow(*this).number != former)
       times_.forget_all(to_unix_milliseconds(clock_.wall()));
-    // A writer that returns beside one that has stayed also has an older backlog.
+    // A writer that is added back beside a remaining one also has an older backlog, so times are
+    // reset.
     const auto withheld = batch.client ? batch.client->withheld_from : std::vector<uint64_t>();
     if (std::exchange(withheld_, withheld) != withheld)
       backlog_times_.forget_all(to_unix_milliseconds(clock_.wall()));

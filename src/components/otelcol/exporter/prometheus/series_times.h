@@ -1,5 +1,5 @@
-// Remembers the time of the newest sample of each series: none that is older goes on, since a
-// server would refuse everything that is sent with it, and each start is marked by one zero.
+// Remembers each series' newest timestamp. Older samples are dropped, since a server would refuse
+// their whole request, and each start time gets exactly one zero sample.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace alloy::otelcol::exporter_prometheus {
 class SeriesTimes {
  public:
   using Newest = std::unordered_map<const Series*, int64_t>;  // Unix time in milliseconds.
-  static constexpr int64_t none = INT64_MIN;                  // The series is new.
+  static constexpr int64_t none = INT64_MIN;                  // The time for a new series.
 
   // An earlier run may have sent samples until `begun_ms`.
   SeriesTimes(SeriesStore& store, int64_t begun_ms) : store_(store), unknown_until_ms_(begun_ms) {}
@@ -31,7 +31,7 @@ class SeriesTimes {
     return released == released_.end() ? none : released->second.newest_ms;
   }
 
-  // Takes the times of a batch that receivers have taken. One that failed may come again.
+  // Stores the timestamps of an accepted batch. A failed batch isn't stored, as it may be retried.
   void remember(const Newest& newest, SteadyTime now) {
     for (const auto& [series, time_ms] : newest) {
       Known& known = known_[series];
@@ -53,7 +53,7 @@ class SeriesTimes {
     tidied_at_ = now;
     const auto expire = [&](const auto& each) {
       if (now - each.second.seen_at <= unseen_max) return false;
-      // The clock of one sender may be ahead.
+      // A sender's clock may be ahead, so its timestamp is capped at our own time.
       const int64_t seen_ms = now_ms - (now - each.second.seen_at) / 1ms;
       unknown_until_ms_ = std::max(unknown_until_ms_, std::min(each.second.newest_ms, seen_ms));
       return true;
@@ -91,7 +91,7 @@ class SeriesTimes {
   SeriesStore& store_;
   int64_t unknown_until_ms_;
   std::unordered_map<const Series*, Known> known_;
-  std::unordered_map<uint64_t, Known> released_;  // The keys are hashes.
+  std::unordered_map<uint64_t, Known> released_;  // Keyed by the hash of the series.
   SteadyTime tidied_at_;
 };
 

@@ -15,10 +15,10 @@ struct PageStyle {
   bool is_protobuf = false;
   bool is_open_metrics = false;
   bool has_timestamps = false;
-  bool escapes_names = false;  // Names may have characters that the scraper doesn't allow.
+  bool escapes_names = false;  // Escapes name characters that the scraper doesn't allow.
 };
 
-// Makes a page piece by piece, because its lines may be far more than the points that it shows.
+// Renders the metrics page in pieces, because it may be far larger than the stored data points.
 class Page {
  public:
   // The series must outlive the page.
@@ -36,11 +36,11 @@ class Page {
   size_t point_ = 0;
 };
 
-// Only OpenMetrics has exemplars. Of a native histogram, text has the count and the sum.
+// Only OpenMetrics has exemplars. Text formats show only a native histogram's count and sum.
 void append_head_text(const ServedFamily& family, PageStyle style, std::string& out);
 void append_point_text(const ServedFamily& family, const LabelledPoint& point, PageStyle style,
                        std::string& out);
-// The head and the points together are an io.prometheus.client.MetricFamily behind its size.
+// A family's head and points together form a length-prefixed io.prometheus.client.MetricFamily.
 void append_head_message(const ServedFamily& family, PageStyle style, std::string& out);
 void append_point_message(const ServedFamily& family, const LabelledPoint& point, PageStyle style,
                           std::string& out);

@@ -29,7 +29,7 @@ void add_exemplar(ProtobufWriter& message, uint32_t field, const ServedExemplar*
   message.text(field, behind_labels(exemplar->labels, fields));
 }
 
-// The deltas are the field after the spans.
+// Writes the spans as `field`, and the deltas as the next field number.
 void add_native_buckets(ProtobufWriter& message, uint32_t field,
                         const std::vector<BucketSpan>& spans, const std::vector<int64_t>& deltas) {
   for (const BucketSpan& span : spans) {

@@ -1,4 +1,4 @@
-// Converts the values of each kind of data point; its labels and times are not their concern.
+// Converts the values of each kind of data point, but not the point's labels and times.
 #pragma once
 
 #include <optional>

@@ -107,10 +107,10 @@ class Input final : public ExportedReceiver<otlp::Batch> {
     const auto former = labelling_.get();
     if (former && *former == arguments.labelling()) return;
     labelling_.set(std::make_shared<const Labelling>(arguments.labelling()));
-    served_.clear();  // Queries would count a series under its old labels and its new ones.
+    served_.clear();  // Otherwise queries would count each series twice, with old and new labels.
   }
   ServedSeries& served() { return served_; }
-  // Each scrape holds a piece until its client reads it. Returns null if too many do.
+  // Limits concurrent scrapes, as each holds memory until it is read. Returns null at the limit.
   std::shared_ptr<void> take_scrape_place() const {
     constexpr int64_t scrapes_max = 16;
     std::shared_ptr<void> place = scrape_places_;

@@ -15,14 +15,14 @@ std::string without_other_scripts(std::string_view name) {
   return plain;
 }
 
-// Leaves the name as it is, but for the suffixes.
+// Adds the suffixes for the unit and the type, and leaves the rest of the name unchanged.
 std::string with_suffixes(std::string_view name, std::string_view unit, MetricKind kind) {
   const std::string_view last = kind == MetricKind::counter                ? "total"
                                 : kind == MetricKind::gauge && unit == "1" ? "ratio"
                                                                            : "";
   if (!last.empty() && name.ends_with(last) && name.size() > last.size() + 1)
     name.remove_suffix(last.size() + 1);
-  // The name may have either part of a unit such as "By/s".
+  // The metric's name may already contain either part of a unit such as "By/s".
   const auto words_of = [](std::string_view part) {
     return exporter_prometheus::metric_name("", part, MetricKind::other, true);
   };

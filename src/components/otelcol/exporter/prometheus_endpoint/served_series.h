@@ -31,7 +31,7 @@ class ServedSeries {
   void clear();
   // Frees what has expired. While memory is short, no input comes that would do that.
   void sweep();
-  // Removes what has expired, and returns the bytes of the largest result of family_after().
+  // Removes expired series, and returns the size in bytes of the largest metric family.
   size_t prepare_scrape();
   // Returns the family whose name comes next, if there is one. So a scrape never copies them all.
   std::optional<ServedFamily> family_after(std::string_view name);

@@ -34,7 +34,7 @@ struct HecEvent {
   std::string json;
   std::string token;  // A token in the telemetry, which replaces the exporter's. Usually empty.
   bool is_profile = false;  // Splunk wants profiles in requests of their own.
-  size_t items = 0;         // The number of spans, points or records in it.
+  size_t items = 0;         // The number of spans, points or records in the event.
 
   size_t bytes() const { return json.size() + token.size(); }
 };

@@ -10,7 +10,7 @@
 
 namespace alloy::otelcol::exporter_splunkhec {
 
-// Names and values, which are JSON.
+// Maps field names to their values, encoded as JSON.
 using Fields = std::map<std::string, std::string, std::less<>>;
 
 std::string json_text(std::string_view text);

@@ -66,7 +66,7 @@ std::vector<NamedValue> values_of(const otlp::HistogramDataPoint& point) {
   return values;
 }
 
-// Splunk has no such histograms; their buckets become those of ordinary ones.
+// Splunk has no exponential histograms, so they are converted to explicit buckets.
 std::vector<NamedValue> values_of(const otlp::ExponentialHistogramDataPoint& point) {
   std::vector<NamedValue> values = totals_of(point, point.sum);
   const double base = std::exp2(std::exp2(-static_cast<double>(point.scale)));
@@ -151,7 +151,7 @@ class MetricEvents {
   const bool joins_;
   OutputBudget& budget_;
   std::vector<Event> events_;
-  std::unordered_map<std::string, size_t> places_;  // Event indexes, keyed without values.
+  std::unordered_map<std::string, size_t> places_;  // Event indexes, by all fields but the values.
 };
 
 }  // namespace

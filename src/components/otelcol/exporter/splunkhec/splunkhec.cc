@@ -111,7 +111,8 @@ class HecSender final : public PieceWriter {
     }
     const auto response = co_await parts_.client->fetch(std::move(request), std::move(stop));
     auto refusal = judge_vendor_answer(response, permanent_statuses, clock_.wall());
-    // A token that came with the data is a part of it, and would hold up those of other senders.
+    // A rejected token that came with the data isn't retried, as it would hold up other senders'
+    // data.
     using enum StatusCode;
     if (refusal && !post->token.empty())
       refusal->is_permanent |=
@@ -156,7 +157,7 @@ class HecSender final : public PieceWriter {
     return max == 0 ? std::numeric_limits<uint64_t>::max() : max;
   }
 
-  // Events that are too large count as refused from here on.
+  // Packs events into requests, and counts those that are too large as refused.
   std::vector<Post> pack(otlp::Signal signal, HecEvents& events) const {
     const uint64_t length_max = content_length_max(signal);
     const uint64_t event_max = std::min(splunk_.max_event_size, length_max);

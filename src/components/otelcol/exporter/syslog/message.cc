@@ -47,7 +47,7 @@ std::string structured_data_of(const otlp::LogRecord& record) {
       text += element->key;
       for (const otlp::KeyValue* parameter : sorted(element->value.as_map())) {
         text += fmt::format(" {}=", parameter->key);
-        // A line end would end the message.
+        // A newline in the text would end the syslog message.
         for (const char c : quote(parameter->value.to_text())) {
           if (c == ']') text += '\\';
           text += c;

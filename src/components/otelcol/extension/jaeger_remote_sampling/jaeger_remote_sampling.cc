@@ -89,7 +89,7 @@ class JaegerRemoteSampling final : public AwaitingComponentWith<Arguments> {
     }
     if (!problem_.empty()) {
       logger().error("failed to start extension", {{"err", std::exchange(problem_, {})}});
-      // Clients of the port that is open would wait for an answer for ever.
+      // Close any port that did open, or its clients would wait for ever.
       co_await grpc_.stop();
       co_await http_.stop();
       co_return;

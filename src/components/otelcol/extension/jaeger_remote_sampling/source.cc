@@ -95,7 +95,7 @@ class RemoteSource final : public Source {
 
  private:
   static constexpr size_t kept_max = 10'000;
-  static constexpr size_t kept_name_bytes_max = 500;  // Service names come from clients.
+  static constexpr size_t kept_name_bytes_max = 500;  // Limited, as clients choose service names.
   struct Kept {
     Strategy strategy;
     SteadyTime until;

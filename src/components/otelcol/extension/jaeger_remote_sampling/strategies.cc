@@ -13,7 +13,7 @@ namespace {
 
 constexpr double probability_usual = 0.001;
 
-// The strategy without those of operations. An unknown type becomes the usual probability.
+// Reads a strategy, except its per-operation parts. Unknown types get the default probability.
 Strategy read_basics(const JsonNode& node, std::vector<std::string>& problems) {
   Strategy strategy;
   const std::string_view type = node["type"].text();

@@ -11,7 +11,7 @@ struct Counterpart {
   std::string_view theirs;
   std::string_view role = {};  // The Collector's label for the component's id.
   std::pair<std::string_view, std::string_view> label = {};
-  std::string_view factor = {};  // A family whose values multiply ours.
+  std::string_view factor = {};  // A metric whose values multiply ours.
   std::string_view help = {};    // Replaces our family's help text.
 };
 
@@ -120,7 +120,7 @@ void add_counterpart(const Counterpart& counterpart, MetricFamilies& families) {
   if (source == families.end()) return;
   const std::string name(counterpart.theirs);
   const std::string help(counterpart.help.empty() ? source->second.help : counterpart.help);
-  // The counterpart of a histogram is its count.
+  // For a histogram, the Collector's metric is a counter with the histogram's count.
   const bool is_histogram = source->second.type == MetricType::histogram;
   const MetricType type = is_histogram ? MetricType::counter : source->second.type;
   MetricFamily& family =
@@ -149,7 +149,7 @@ void set_collector_id(MetricLabels& labels, const CollectorIdentity& identity) {
   const std::string prefix = component->second + ".";
   const size_t slash = id->second.find('/');
   for (auto& [name, value] : labels) {
-    // A policy of tail sampling has the processor's name in front, if that has one.
+    // The Collector prefixes a tail sampling policy with the processor's name, if it has one.
     if (name == "policy" && value.starts_with(prefix))
       value.replace(0, prefix.size(),
                     slash == std::string::npos ? "" : id->second.substr(slash + 1) + ".");
@@ -188,7 +188,7 @@ MetricFamily in_view(MetricFamily family, const MetricView& view,
   return family;
 }
 
-// Returns whether the family stays under its own name. Of views with one name, the first counts.
+// Applies metric views; of those with one name, the first wins. True if the family keeps its name.
 bool apply_views(MetricFamily& family, const CollectorIdentity& identity,
                  RenamedFamilies& renamed) {
   const std::string_view name = without_unit(collector_name_of(family));

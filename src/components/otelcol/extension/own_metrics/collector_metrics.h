@@ -38,11 +38,11 @@ struct CollectorIdentity {
   }
   bool operator==(const CollectorIdentity&) const = default;
 
-  // Returns `resource` with its defaults.
+  // Returns the attributes in `resource`, with defaults for missing ones.
   std::map<std::string, std::string> attributes(const Identity& program) const;
 };
 
-// The key is the name that a view has given. The family still has its former one.
+// Metric families by the new name that a view gives them; the family keeps its old name inside.
 using RenamedFamilies = std::map<std::string, MetricFamily>;
 
 // Puts the Collector's ids into the labels, and adds those of its families that ours have under

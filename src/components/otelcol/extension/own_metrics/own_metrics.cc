@@ -90,7 +90,7 @@ class CollectorPage final : public SelfMetrics {
       const std::string_view theirs = collector_name_of(family);
       if (theirs.empty()) continue;
       add_renamed(family, std::string(theirs), page);
-      // Earlier releases served the name with its unit, so that one stays beside the Collector's.
+      // Earlier releases served the name with its unit suffix, so both spellings are served.
       if (names_.without_units && without_unit(theirs) != theirs)
         add_renamed(family, std::string(without_unit(theirs)), page);
     }

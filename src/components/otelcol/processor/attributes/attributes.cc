@@ -192,7 +192,7 @@ class Action {
       }
     }
   }
-  // Adds the attributes of spans or log records that it looks at or changes.
+  // Adds the span or log attributes that this action reads or changes to `used`.
   template <class Item>
   void add_to(otlp::UsedFields& used) const {
     const bool is_for_matches = pattern_ && arguments_.action != "extract";
@@ -352,7 +352,7 @@ class AttributesProcessor final : public Processor<Arguments> {
   Result<> configure(const Arguments& arguments) override {
     auto program = std::make_shared<Program>();
     const std::vector<otlp::Signal> signals = signals_of(arguments.output);
-    // Without an output, nothing is done, and no error matters.
+    // Without an output the processor does nothing, so errors in its actions don't matter.
     if (signals.empty()) return {};
     for (const ActionArguments& each : arguments.actions) {
       auto action = Action::create(

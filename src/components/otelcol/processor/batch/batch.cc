@@ -231,7 +231,7 @@ class BatchProcessor final : public Processor<Arguments> {
     const size_t group = std::hash<std::string>()(otlp::encode_client(client, keys_));
     if (groups_.contains(group)) return true;
     if (groups_max_ > 0 && groups_.size() >= groups_max_) return false;
-    // Without a limit, they are only remembered for the metric.
+    // Without a limit, metadata combinations are only remembered for the cardinality metric.
     if (groups_max_ > 0 || groups_.size() < groups_counted_max) groups_.insert(group);
     metrics_.set_cardinality(groups_.size());
     return true;
@@ -252,7 +252,7 @@ class BatchProcessor final : public Processor<Arguments> {
 
 namespace alloy::otelcol {
 
-// Also tells receivers that they may join what they pass on.
+// The batch processor's input also tells receivers that they may merge the batches they send.
 template <>
 class ProcessorInput<processor_batch::BatchProcessor> final : public JoiningConsumer,
                                                               public otlp::ReadsClient,

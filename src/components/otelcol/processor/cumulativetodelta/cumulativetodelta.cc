@@ -266,7 +266,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
     return key;
   }
 
-  // The error is a literal for the label `reason`.
+  // Converts a point to a delta. The error is a string literal for the label `reason`.
   template <class Point>
   std::expected<void, std::string_view> make_difference(const ottl::Context& context,
                                                         const Metric& metric,
@@ -296,7 +296,7 @@ class CumulativeToDelta final : public Processor<Arguments> {
       if (initial == "keep" || (initial == "auto" && start >= started_ && start != time)) return {};
       return std::unexpected("initial");
     }
-    // Another tenant has got what was counted between these two points.
+    // The increase between these two points went to another tenant, so counting restarts.
     if (before.time < owner.left && time >= owner.left) return std::unexpected("initial");
     const Lazy<Point> earlier(context.scratch.keep(std::string_view(before.encoded)),
                               context.scratch);

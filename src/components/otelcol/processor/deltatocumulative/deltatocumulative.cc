@@ -164,7 +164,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
     return true;
   }
 
-  // A point of a few bytes gets all buckets of its total, which only stay in their encoded form.
+  // A tiny point can get all buckets of its total, so they are only kept encoded, to save memory.
   bool add_earlier(Lazy<otlp::ExponentialHistogramDataPoint>& point, std::string_view total,
                    Scratch& scratch) REQUIRES(mutex_) {
     using Point = otlp::ExponentialHistogramDataPoint;
@@ -193,7 +193,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
     Times times{point.read().start_time_unix_nano, time};
     const bool was_refused = !refused_.empty() && refused_.erase({time, key}) > 0;
     if (!total->encoded.empty()) {
-      // Later points have gone on without this one, so it shows in the next total.
+      // A resent point that later points have overtaken is added to the next total.
       if (was_refused && time < total->time) {
         of_point_.reset();
         const Lazy<Point> earlier(of_point_.keep(std::string_view(total->encoded)), of_point_);
@@ -243,7 +243,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   Arguments arguments_ GUARDED_BY(mutex_);
   SeriesForks<Total> forks_ GUARDED_BY(mutex_){
       options(), SeriesSteps<Total>([this](const auto& step) { note_refused(step); })};
-  // No total has these points, since their batches were refused. Each is a time and a series.
+  // The points of refused batches, which no total includes, each as its time and series key.
   std::set<std::pair<uint64_t, otlp::Digest>> refused_ GUARDED_BY(mutex_);
   Scratch of_point_ GUARDED_BY(mutex_){4 << 10};
   SeriesOwners owners_ GUARDED_BY(mutex_){options()};
@@ -251,7 +251,7 @@ class DeltaToCumulative final : public Processor<Arguments> {
   // The last total that was passed on for each series.
   SeriesTable<Total> table_ GUARDED_BY(mutex_){options().services.find<MemoryBudget>()};
   const std::shared_ptr<void> sweeps_ = sweep_when_tight(options(), [this] {
-    // A batch holds the lock while it passes other components, and forgets stale series by itself.
+    // Skip the sweep if a batch holds the lock: it may hold it long, and drops stale series itself.
     if (!mutex_.try_lock()) return;
     const MutexLock lock(mutex_, std::adopt_lock);
     forget_stale();

@@ -132,7 +132,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const FilterProgram> program;  // validate() compiles the program.
+  std::shared_ptr<const FilterProgram> program;  // Compiled by validate().
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -256,7 +256,7 @@ class Filter final : public StatementProcessor<Arguments> {
     return {};
   }
 
-  // The series appears with the first batch of its signal.
+  // Returns a signal's counter of filtered items, which is only created with its first batch.
   Counter& filtered(Signal signal) {
     constexpr std::string_view names[] = {"spans", "datapoints", "logs"};
     constexpr std::string_view items[] = {"spans", "metric data points", "logs"};

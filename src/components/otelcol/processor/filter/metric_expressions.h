@@ -75,7 +75,7 @@ class MetricExpressions {
     return std::ranges::adjacent_find(tokens, declares) != tokens.end();
   }
 
-  // The operators of log receivers have this language, so a point is shown to it as a record.
+  // The expression language is that of the log operators, so a data point is presented as a record.
   static Result<std::string> about_record(std::string_view text) {
     using Kind = operators::Token::Kind;
     TRY(const auto tokens, operators::read_tokens(text));

@@ -58,9 +58,9 @@ bool LastPoints::keep(const otlp::Attributes& attributes, uint64_t time, std::st
   const auto known = by_key_.find(key);
   if (known != by_key_.end()) {
     Node& point = *known->second;
-    // A point that was passed on comes again if it was refused.
+    // A forwarded point may arrive again with the same time, if the next component refused it.
     if (time < point.time || (time == point.time && !point.is_overtaken)) return true;
-    // Known series may grow a little beyond the room.
+    // Known series may grow a little beyond the memory limit.
     point.is_overtaken = encoded.size() > point.own.size() && bytes_ >= room_bytes_ / 8 * 9;
     if (point.is_overtaken) encoded = {};
     bytes_ += encoded.size() - point.own.size();
@@ -119,7 +119,7 @@ LastPoints::Node LastPoints::make_node(Level level) const {
   return node;
 }
 
-// Appends what is left within the node, until `room` is used up.
+// Appends the node's children that aren't passed on yet, until `room` is used up.
 void LastPoints::append_inner(Node& node, size_t& room, std::string& out) {
   while (node.passed < node.inner.size() && room > 0) {
     Node& inner = *node.inner[node.passed];

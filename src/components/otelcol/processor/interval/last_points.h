@@ -38,11 +38,11 @@ class LastPoints {
   // A protobuf message without its nested list of messages.
   struct Node {
     uint32_t field = 0;         // The field number in the parent message.
-    std::string own;            // The encoded fields, or a sender's identity.
+    std::string own;            // The encoded fields, or the client's identity.
     uint64_t time = 0;          // The timestamp, if the node is a point.
-    bool is_overtaken = false;  // A later point had no room, and has been passed on.
+    bool is_overtaken = false;  // A newer point didn't fit in memory and was forwarded.
     std::vector<Node*> inner;
-    size_t passed = 0;  // So many of the inner nodes have been passed on whole.
+    size_t passed = 0;  // The number of child nodes that were sent completely.
   };
 
   // Returns the node of the current metric at a level, which is made if necessary.
@@ -56,7 +56,7 @@ class LastPoints {
   boost::unordered_flat_map<otlp::Digest, Node*, otlp::DigestHash> by_key_;
   size_t series_ = 0;
   size_t bytes_ = 0;
-  // The current metric, and its keys down to the level `data`.
+  // The current metric, and the lookup keys from its sender down to the level `data`.
   const std::string* sender_ = nullptr;
   const ottl::Context* context_ = nullptr;
   const otlp::Lazy<otlp::Resource>* resource_ = nullptr;

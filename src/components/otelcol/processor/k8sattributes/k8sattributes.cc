@@ -22,7 +22,7 @@ std::shared_ptr<const Arguments> completed(const Arguments& arguments) {
       if (source.from == "connection") source.name.clear();
     }
   }
-  // These attributes say what the address of the connection would be.
+  // By default, these attributes stand in for the connection's IP address.
   if (copy->associations.empty()) {
     for (const char* name : {"k8s.pod.ip", "ip", "", "host.name"}) {
       copy->associations.push_back({{{.from = "connection", .name = name}}});
@@ -143,7 +143,8 @@ class PodAttributes final : public Processor<Arguments> {
   // Stops holding batches back. If `filled` isn't null, it replaces the former directory.
   void release(const std::shared_ptr<PodDirectory>& filled) {
     MutexLock lock(mutex_);
-    if (filled != nullptr && filled != newest_) return;  // The arguments have changed again.
+    // The arguments have changed again meanwhile.
+    if (filled != nullptr && filled != newest_) return;
     if (filled != nullptr) directory_ = filled;
     is_ready_ = true;
     HeldBatches held = held_.take();

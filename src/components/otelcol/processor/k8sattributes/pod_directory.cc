@@ -47,7 +47,7 @@ void append_to_key(std::string& key, const SourceArguments& source, std::string_
 }
 
 void PodDirectory::apply(std::span<const kubernetes::ObjectWatch::Change> changes, SteadyTime now) {
-  // Pods come last, so that those of a list aren't described twice.
+  // Pods are applied last, so that their metadata isn't built twice after a full list.
   for (const auto& change : changes)
     if (change.type != &pod_type) apply_to_other(change);
   for (const auto& change : changes)
@@ -112,7 +112,7 @@ void PodDirectory::set_controller(const Workload& object, std::string_view kind)
   for (KnownPod* pod : dependents->second) renew_claims(*pod);
 }
 
-// A null pod withdraws everything that refers to `known`.
+// Setting a null pod removes all index entries that refer to `known`.
 void PodDirectory::set_pod(KnownPod& known, std::shared_ptr<const PodObject> pod) {
   const auto before = std::exchange(known.pod, std::move(pod));
   const std::vector<OwnerWithId> none;

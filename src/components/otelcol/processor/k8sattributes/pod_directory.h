@@ -52,7 +52,7 @@ class PodDirectory {
     bool operator()(const Claim& left, const Claim& right) const { return left > right; }
     bool operator()(const Claim& claim, std::string_view key) const { return claim.key > key; }
   };
-  // The facts are null for a pod that is to be ignored.
+  // A pod that is to be ignored has a null value in this map.
   using Claims = std::map<Claim, std::shared_ptr<const PodFacts>, ClaimOrder>;
   struct KnownPod {
     std::shared_ptr<const PodObject> pod;

@@ -101,7 +101,7 @@ bool Extraction::ignores(const PodObject& pod) const {
 
 void Extraction::apply(const std::vector<Rule>& rules, std::string_view kind, std::string_view what,
                        const kubernetes::Texts& texts, Facts& facts) {
-  // Workloads were added after the semantic conventions had changed "labels" to "label".
+  // Only these older kinds use "labels"; workloads follow the newer conventions, with "label".
   const bool is_plural = kind == "pod" || kind == "namespace" || kind == "node";
   for (const auto& [rule, keys] : rules) {
     if (rule.from != kind) continue;
@@ -147,7 +147,7 @@ PodFacts Extraction::facts_of(const PodObject& pod, const ClusterContext& around
   identifying = facts;
   std::erase_if(facts, [&](const auto& fact) { return !extract_.wants(fact.first); });
 
-  // Later ones take precedence, as the semantic conventions require for the service.
+  // Later labels take precedence, as the semantic conventions require for service attributes.
   apply(labels_, "pod", "label", pod.meta.labels, facts);
   constexpr std::pair<const char*, const char*> usual_labels[] = {
       {"app.kubernetes.io/name", "service.name"},

@@ -25,7 +25,7 @@ struct ContainerFacts {
 struct PodFacts {
   Facts attributes;
   std::vector<ContainerFacts> containers;
-  // The objects whose labels and annotations count, too.
+  // The following objects' labels and annotations can be extracted too.
   std::string name_space;
   std::string node;
   std::string deployment_uid;

@@ -179,7 +179,8 @@ class MetricStartTime final : public Processor<Arguments> {
     const otlp::Digest key = keys_.of(context, metric, point.read().attributes);
     Series* const known =
         table_.find_or_replace(key, options().clock.steady(), series_max, forgotten_);
-    // A total among values that are counted from their first point would look like a leap.
+    // An untracked series is dropped if initial points are subtracted: its total would look like a
+    // jump.
     if (known == nullptr) return arguments_.strategy != "subtract_initial_point";
     steps_.step(key, *known, {known->start, known->first, known->last, time});
     Series& series = *known;
@@ -205,7 +206,7 @@ class MetricStartTime final : public Processor<Arguments> {
     return true;
   }
 
-  // The minimum and maximum stay: they are not known for a part of the time.
+  // Subtracts the first point. The minimum and maximum stay, as they are unknown for the remainder.
   template <class Point>
   static void subtract(const Lazy<Point>& point, const std::string& first, Scratch& scratch) {
     const Point before = point.read();

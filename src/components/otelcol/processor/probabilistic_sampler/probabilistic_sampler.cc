@@ -179,8 +179,8 @@ class Sampler {
     return share_of_hashes_ == 0 ? Mode::never : Mode::hash_seed;
   }
 
-  // Returns the threshold for an item. One that came with a threshold that it can't have passed
-  // loses it.
+  // Returns an item's sampling threshold. An incoming threshold that the item's randomness can't
+  // have passed is removed.
   uint64_t threshold_for(Evidence& evidence) const {
     const bool contradicts =
         evidence.randomness && evidence.threshold && *evidence.randomness < *evidence.threshold;

@@ -62,7 +62,7 @@ bool is_url(std::string_view text) {
   return text.contains('/') && text.find_first_of(" \t\r\n\"") == std::string_view::npos;
 }
 
-// The place of a value in an item. Logs often don't say which database a query is for.
+// Says where in an item a value is. Logs often don't say which database a query is for.
 enum class Place : uint8_t { attribute, log_attribute, log_body };
 
 // Tells where a value was found; its key isn't enough to choose a sanitizer.
@@ -168,7 +168,7 @@ class Redactor {
     const UrlArguments& urls = arguments_.url_sanitizer;
     if (urls.enabled && urls.sanitize_span_name && is_request &&
         (name.contains('/') || is_of_http(read.attributes))) {
-      // A name of nothing but asterisks would say less than the one that is there.
+      // The span keeps its name if sanitizing would leave nothing but asterisks.
       std::string sanitized = sanitize_url(name);
       const bool is_void = sanitized.contains('*') && trim(sanitized, "*/").empty();
       if (!is_void) name = std::move(sanitized);
@@ -416,7 +416,8 @@ class Redaction final : public Processor<Arguments> {
   Result<> take(const otlp::Batch& batch) override {
     const std::shared_ptr<const Redactor> redactor = redactor_.get();
     EditedBatch edited(batch, options().clock);
-    // Masks and summaries would count twice in the budget of the batch, which pays for the result.
+    // Masks and summaries get their own budget, since the batch's is already charged for the
+    // result.
     otlp::RequestBudget added(batch.encoded.size());
     // Redacts the attributes of a message.
     const auto redact = [&](const auto& message, Place place = Place::attribute) {

@@ -17,7 +17,7 @@ using Words = std::vector<std::string_view>;
 struct RedisRule {
   enum class Others : uint8_t {
     stay,    // Only `first` is a value.
-    go,      // One "?" stands for all from `first` on.
+    go,      // One "?" replaces all arguments from `first` on.
     repeat,  // Every `step`-th argument from `first` on is a value.
   };
 

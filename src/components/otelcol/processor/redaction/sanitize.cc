@@ -114,7 +114,7 @@ bool is_constant(std::string_view query, size_t at, size_t end) {
 
 // Literals become "?"; names, keywords and comments stay.
 std::string sanitize_sql(std::string_view query, const SqlDialect& dialect) {
-  // By convention, this quote of PostgreSQL stands around statements rather than a value.
+  // By convention, PostgreSQL's $func$ quotes enclose statements rather than a value.
   constexpr std::string_view function_body = "$func$";
   std::string result;
   size_t at = 0;
@@ -204,7 +204,7 @@ std::string sanitize_url(std::string_view url) {
     url.remove_prefix(end);
   }
   url = url.substr(0, url.find_first_of("?&#"));
-  // Deeper parts would make too many different names.
+  // More path segments would give too many distinct names.
   constexpr int parts_max = 10;
   for (int parts = result.empty() ? 1 : 3;; ++parts) {
     const size_t slash = std::min(url.find('/'), url.size());

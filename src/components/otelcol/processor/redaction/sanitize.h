@@ -1,4 +1,4 @@
-// Takes out of URLs and database queries what differs from one to the next, and may be private.
+// Removes the variable and possibly private parts from URLs and database queries.
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 
 namespace alloy::otelcol::redaction {
 
-// Only letters and blanks count. A text with fewer than two of them passes.
+// Tells whether the letters and blanks look like words. Fewer than two of them always pass.
 bool looks_like_words(std::string_view text);
 
 }  // namespace alloy::otelcol::redaction

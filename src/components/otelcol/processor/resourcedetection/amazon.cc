@@ -97,7 +97,8 @@ std::string log_group_arn(const JsonNode& log, std::string_view account) {
                      log["awslogs-group"].text());
 }
 
-// The logs of the other containers of the task: this program mostly is a sidecar of theirs.
+// Adds the log groups and streams of the task's other containers, as this program is usually their
+// sidecar.
 void add_logs(const JsonNode& task, std::string_view own_id, std::string_view account,
               Findings& findings) {
   std::vector<std::string> groups, group_arns, streams, stream_arns;
@@ -192,7 +193,7 @@ Task<Result<Facts>> detect_ec2(Search search) {
     auto tags = arguments.tags_from_imds ? co_await tags_from_machine(&machine, search.stop)
                                          : co_await tags_from_api(search, &*identity);
     if (!tags) {
-      // A machine whose tags are out of reach is still that machine.
+      // Missing tags only cause a warning, since the machine's other attributes are still valid.
       search.options->logger.warn("the tags of this machine are out of reach",
                                   {{"detector", "ec2"}, {"err", tags.error()}});
       co_return findings.facts();

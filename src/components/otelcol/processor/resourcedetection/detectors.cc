@@ -69,7 +69,7 @@ void count_detection(MetricRegistry& metrics, std::string_view detector, const R
       .observe(time.count());
 }
 
-// A needed answer is asked for until there is one, or time is up.
+// Retries a required detector until it succeeds or the time is up.
 Task<> ask_with_retries(std::string_view name, const Search* search, Result<Facts>* out) {
   Clock& clock = search->options->clock;
   const SteadyTime began = clock.steady();

@@ -93,7 +93,7 @@ Result<Facts> parse_attributes(std::string_view text);
 std::string value_in(std::string_view text, std::string_view key, char separator);
 // Returns the first name of the line of a hosts file that has the host, or an empty text.
 std::string canonical_name_in(std::string_view hosts, std::string_view host);
-// Adds what a list of expressions picks from a machine's tags, by their names with this prefix.
+// Adds the machine's tags that the expressions select, as attributes named `prefix` plus the tag.
 Result<> add_labels(Findings& findings, std::string_view prefix,
                     const std::vector<std::string>& expressions,
                     const std::vector<std::pair<std::string, std::string>>& labels);

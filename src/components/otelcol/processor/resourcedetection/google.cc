@@ -1,4 +1,4 @@
-// The detector of Google Cloud: machines, clusters, and what runs programs without either.
+// The resource detector for Google Cloud: virtual machines, clusters and serverless platforms.
 #include "components/shared/cloud_tokens/google.h"
 
 #include <array>

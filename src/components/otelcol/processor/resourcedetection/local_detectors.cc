@@ -58,14 +58,14 @@ Interfaces read_interfaces() {
   return found;
 }
 
-// Only the first source counts, since each ends with the kernel's name if it finds no other.
+// Only the first host name source is used, since each falls back to the kernel's name.
 Task<std::string> host_name(const std::vector<std::string>& sources, AnyExecutor blocking) {
   utsname machine{};
   if (::uname(&machine) != 0) co_return "";
   const std::string source = sources.empty() ? "dns" : sources.front();
   if (source == "os") co_return machine.nodename;
   std::string name;
-  // The source "lookup" asks for the name of the machine's address instead.
+  // The hostname source "lookup" skips /etc/hosts, and asks for the name of the machine's address.
   if (source != "lookup")
     name = canonical_name_in(read_file("/etc/hosts").value_or(""), machine.nodename);
   if (name.empty()) name = co_await net::lookup_own_name(blocking);

@@ -16,7 +16,7 @@ namespace alloy::otelcol::resourcedetection {
 enum class From : unsigned char {
   constant,  // A fixed text.
   member,    // A member of the platform's document: "region.regioncode".
-  answer,    // The complete response of a separate path.
+  answer,    // The whole response to a request for a separate URL path.
 };
 
 struct Source {

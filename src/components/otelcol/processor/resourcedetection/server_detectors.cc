@@ -26,7 +26,7 @@ Task<Result<std::string>> fetch(Search search, net::TlsClientOptions tls, net::R
   co_return std::move(response.body);
 }
 
-// "none" leaves it to this program to find its credentials.
+// With the auth type "none", this program finds the Kubernetes credentials by itself.
 Result<std::shared_ptr<kubernetes::ApiClient>> connect(const Search& search,
                                                        std::string_view auth_type,
                                                        std::string_view context) {

@@ -26,7 +26,7 @@ struct Toggle {
   bool operator==(const Toggle&) const = default;
 };
 
-// A block for each of the attributes.
+// The blocks that enable or disable each resource attribute of a detector.
 template <const auto& attributes>
 struct Toggles {
   std::array<std::optional<Toggle>, attributes.size()> chosen;

@@ -10,8 +10,8 @@
 
 namespace alloy::otelcol::tail_sampling {
 
-// Every trace that arrives is looked up here, so its place in memory is found with one step: a
-// table of places in a ring, in which the newest trace takes the place of the oldest.
+// Every arriving trace is looked up here, so lookups take one step: a hash table indexes a ring
+// buffer, in which the newest trace replaces the oldest.
 class DecidedTraces {
  public:
   void set_size(size_t size) {
@@ -57,7 +57,7 @@ class DecidedTraces {
     while (slots_[slot] != vacant && ring_[slots_[slot] - 1] != key) slot = after(slot);
     return slot;
   }
-  // Moves keys back that had to go past the slot, so that they are still found.
+  // Empties a slot and shifts later keys of the probe sequence back, so that they are still found.
   void remove(size_t slot) {
     const size_t mask = slots_.size() - 1;
     for (size_t next = after(slot); slots_[next] != vacant; next = after(next)) {

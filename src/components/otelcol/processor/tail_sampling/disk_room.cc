@@ -47,7 +47,7 @@ Result<std::shared_ptr<DiskRoom::File>> DiskRoom::make_file() const {
 
 Result<> DiskRoom::check_room(uint64_t bytes) {
   if (*bytes_ + bytes <= bytes_max_) return {};
-  current_.reset();  // Otherwise, the last file would never be freed.
+  current_.reset();  // Closes the current file, which would otherwise never be freed.
   return fail("the room on disk is full", ErrorKind::full);
 }
 

@@ -1,5 +1,5 @@
-// Room on disk for what is to be out of memory for a while. It lies in files without a name: a
-// crash leaves nothing behind, and a file goes with the last piece that somebody still has of it.
+// Disk space for data that is moved out of memory for a while. The files have no name, so a crash
+// leaves nothing behind. A file is deleted when its last piece is released.
 #pragma once
 
 #include <atomic>
@@ -16,7 +16,7 @@ class DiskRoom {
   struct File;
 
  public:
-  // A piece of what was written; keeps its file.
+  // A range of written bytes, which keeps its file alive.
   struct Piece {
     std::shared_ptr<const File> file;
     uint64_t offset = 0;

@@ -51,7 +51,7 @@ Result<std::shared_ptr<const Judge>> Judge::create(const Settings& settings,
                                                    const Options& component) {
   std::shared_ptr<Judge> judge(new Judge(component));
   judge->is_first_match_enough_ = settings.is_first_match_enough;
-  std::vector<std::unique_ptr<Rule>> others;  // These policies go after those that drop.
+  std::vector<std::unique_ptr<Rule>> others;  // These are evaluated after the drop policies.
   std::set<std::string> names;
   for (const PolicyArguments& each : settings.policies) {
     TRY(Policy policy, Policy::create(each, {component.clock, component.logger}));

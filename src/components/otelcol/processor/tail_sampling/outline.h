@@ -11,7 +11,7 @@ struct Outline {
   int64_t span_count = 0;
   uint64_t start = UINT64_MAX;  // The earliest start of all spans, in nanoseconds.
   uint64_t end = 0;             // The latest end of all spans.
-  uint8_t status_codes = 0;     // A bit for each code that a span has.
+  uint8_t status_codes = 0;     // One bit per status code among the spans.
   bool has_root = false;
 
   // There is no bit for codes that OTLP doesn't know.

@@ -8,7 +8,7 @@ void Owners::set_view(std::shared_ptr<const ClusterView> view) {
   const auto takes_part = [](const std::shared_ptr<const ClusterView>& in, const auto& node) {
     return in && std::ranges::binary_search(in->ring.names(), node);
   };
-  // A node that has joined again is asked again.
+  // A node that has rejoined the cluster is no longer excluded.
   std::erase_if(left_out_, [&](const std::string& node) {
     return !takes_part(view_, node) || !takes_part(view, node);
   });

@@ -1,7 +1,7 @@
 // Assigns each trace to a node of the cluster.
 //
-// Nodes that have no such component, such as those of the original, are left out: the others agree
-// without them.
+// Nodes without this component, such as those of Grafana Alloy, are left out, and the others agree
+// on the owners without them.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,7 @@ namespace alloy::otelcol::tail_sampling {
 // The class isn't thread-safe.
 class Owners {
  public:
-  // With a null view, this node owns all traces.
+  // Sets the view of the cluster. If it is null, this node owns all traces.
   void set_view(std::shared_ptr<const ClusterView> view);
   void leave_out(const std::string& node);
   void take_back(const std::string& node);

@@ -33,7 +33,7 @@ int compress(std::string_view plain, char* packed, size_t size_max) {
   const int size =
       LZ4_compress_fast_continue(stream.get(), plain.data(), packed, static_cast<int>(plain.size()),
                                  static_cast<int>(size_max), 1);
-  // A failure corrupts the state.
+  // A failure corrupts LZ4's stream state.
   if (size == 0) LZ4_initStream(stream.get(), sizeof(LZ4_stream_t));
   return size;
 }

@@ -15,7 +15,7 @@ class PackedSpans {
   // Returns the packed bytes. Those of earlier and later packings may be concatenated.
   std::string_view bytes() const { return bytes_; }
   bool empty() const { return bytes_.empty(); }
-  // Gives the memory back.
+  // Empties the object and frees its memory.
   void clear();
   // Appends the unpacked spans. Fails if the bytes have changed since they were packed.
   static Result<> unpack(std::string_view packed, std::string& out);

@@ -93,7 +93,7 @@ class PhraseBook::Shortener {
 PhraseBook::PhraseBook() : seed_(std::random_device()()) {}
 
 void PhraseBook::shorten(std::string_view encoded, std::string& out) {
-  // A phrase saves more than the code for the plain bytes behind it takes.
+  // Phrase codes never grow the output, so only long literal stretches need extra room.
   const size_t codes_max = encoded.size() / plain_run_max + 1;
   otlp::ByteWriter writer(out);
   char* const room = writer.room(encoded.size() + codes_max * sizeof(PhraseCode));

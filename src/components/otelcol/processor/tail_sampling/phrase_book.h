@@ -24,7 +24,7 @@ class PhraseBook {
 
   PhraseBook();
 
-  // Appends the short form of a TracesData message. Any other bytes also come back unchanged.
+  // Appends a TracesData message in compressed form. expand() restores any other input too.
   void shorten(std::string_view encoded, std::string& out);
   // Appends what one or more short forms stand for. Fails unless that has `size` bytes.
   Result<> expand(std::string_view shortened, size_t size, std::string& out) const;
@@ -43,9 +43,9 @@ class PhraseBook {
 
   const uint64_t seed_;  // A hash seed, so that senders can't provoke collisions.
   Scratch texts_;
-  std::vector<std::string_view> phrases_;                              // `texts_` owns them.
+  std::vector<std::string_view> phrases_;  // The phrases point into `texts_`.
   boost::unordered_flat_map<uint64_t, uint16_t, SameNumber> numbers_;  // Phrase numbers by hash.
-  std::array<uint32_t, phrases_max> seen_once_ = {};                   // Parts of recent hashes.
+  std::array<uint32_t, phrases_max> seen_once_ = {};  // Hash bits of texts seen once.
 };
 
 }  // namespace alloy::otelcol::tail_sampling

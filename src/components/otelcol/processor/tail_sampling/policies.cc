@@ -18,7 +18,7 @@ using Measure = int64_t (Trace::*)() const;
 
 constexpr const char* default_salt = "default-hash-seed";
 
-// Calls `look(context)` for each span, of which it sees the fields that it uses.
+// Calls `look(context)` for each span. Only the fields in `used` are decoded.
 template <class Look>
 Result<> each_span(Trace& trace, const otlp::UsedFields& used, const Look& look) {
   const auto visit = [&](ottl::Context& context) -> Result<ottl::Verdict> {

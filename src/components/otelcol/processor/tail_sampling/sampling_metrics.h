@@ -8,13 +8,13 @@ namespace alloy::otelcol::tail_sampling {
 struct SamplingMetrics {
   explicit SamplingMetrics(MetricRegistry& metrics);
 
-  // These count traces.
+  // The following metrics count traces, not spans.
   Gauge& in_memory;
   Gauge& on_disk;
   Counter& received;
   Counter& too_early;
   Counter& too_large;
-  // These count spans.
+  // The following metrics count spans rather than traces.
   Counter& late_kept;
   Counter& late_dropped;
   Gauge& waiting_spans;

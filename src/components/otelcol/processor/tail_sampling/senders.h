@@ -16,14 +16,14 @@ inline constexpr size_t batch_bytes_max = 1 << 20;  // A new batch begins beyond
 
 // The spans of one sender that follow each other among the encoded spans of a trace.
 struct SenderShare {
-  std::shared_ptr<const std::string> sender;  // From Processor::sender_of(); null if it is empty.
+  std::shared_ptr<const std::string> sender;  // The client's encoded identity, or null.
   uint64_t bytes = 0;
   int64_t spans = 0;
 };
 // The list is empty if no span has a sender, which is the usual case.
 using SenderShares = std::vector<SenderShare>;
 
-// Gathers the spans of many traces, apart for each sender.
+// Gathers the spans of many traces into one batch per sender.
 class SpansBySender {
  public:
   void add(std::string_view encoded, int64_t spans, const SenderShares& shares) {
@@ -41,8 +41,8 @@ class SpansBySender {
  private:
   void append(const std::string& sender, std::string_view encoded, int64_t spans) {
     otlp::Part& part = parts_[sender];
-    // A batch that has come so far is likely to fill up. Growing step by step would touch three
-    // times as much memory.
+    // A batch of this size is likely to fill up. Growing it step by step would touch three times as
+    // much memory.
     constexpr size_t eighth = batch_bytes_max / 8;
     if (part.encoded.size() > eighth) part.encoded.reserve(batch_bytes_max + eighth);
     part.encoded += encoded;

@@ -91,8 +91,8 @@ Task<> Sharing::run(StopToken stop) {
     co_await work_.wait(stop, is_serving ? again_after : Duration::max());
     co_await component_.clock.sleep(gathering_time, stop);
   }
-  // From now on, other nodes hear that nobody is here. A node that refuses something now would
-  // refuse it later, too.
+  // From now on, other nodes are told that the component is gone. A node that refuses our traces
+  // now would refuse them later too, so nothing is retried.
   serving = Cluster::Subscription();
   co_await sending.join();
   is_ending_ = true;
@@ -100,7 +100,7 @@ Task<> Sharing::run(StopToken stop) {
   while (send_all(sending)) co_await sending.join();
 }
 
-// Sorts out again what waits, and tells the new owners of traces what was decided about them.
+// Reassigns the waiting traces to nodes, and sends earlier decisions to the traces' new owners.
 void Sharing::look_at_view() {
   const std::vector<TraceKey> waiting = store_.waiting();
   const Store::Decisions decided = store_.decided();

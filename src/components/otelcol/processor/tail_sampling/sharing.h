@@ -1,8 +1,8 @@
-// Brings the spans of a trace together at the node of the cluster that owns its id.
+// Collects the spans of a trace at the cluster node that owns the trace id.
 //
-// Spans wait where they came, as all others do, until their owner has taken them: if it can't be
-// reached they are decided where they are. When nodes come or go, traces that wait follow to their
-// new owner, and so does what was decided about others.
+// Spans wait on the node that received them until the owner takes them. If it is unreachable, the
+// receiving node makes the sampling decision. When nodes join or leave, waiting traces and past
+// decisions move to their new owner.
 #pragma once
 
 #include <atomic>
@@ -22,7 +22,7 @@ namespace alloy::otelcol::tail_sampling {
 
 class Sharing {
  public:
-  // Traces wait in a store. Its functions are called from any thread.
+  // The store in which traces wait for a decision. Its functions are called from any thread.
   class Store {
    public:
     struct Part {
@@ -55,7 +55,7 @@ class Sharing {
   Sharing(const Options& component, Cluster& cluster, ClusterCalls& calls, Store& store);
 
   void set_enabled(bool is_enabled);
-  // Says that spans of a trace have come that wait in the store now. From any thread.
+  // Announces that new spans of a trace are waiting in the store. Thread-safe.
   void note(const TraceKey& key, uint8_t hops);
   // Runs until it is asked to stop, and hands over all that other nodes accept before it ends.
   Task<> run(StopToken stop);

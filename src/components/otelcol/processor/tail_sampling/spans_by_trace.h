@@ -1,4 +1,4 @@
-// Takes a request apart into what it has of each trace.
+// Splits the spans of a request by trace.
 #pragma once
 
 #include <span>
@@ -31,7 +31,7 @@ class TraceSplitter {
   Result<> check() const;
   // Returns each trace of the request once, without its encoded spans.
   const std::vector<std::pair<TraceKey, Outline>>& traces() const { return traces_; }
-  // Returns the next traces, and none at the end. An ordinary request is one piece.
+  // Returns the next group of traces, or none at the end. An ordinary request is a single group.
   SpansByTrace next_piece();
 
  private:

@@ -22,7 +22,7 @@ namespace {
 
 // After so many decisions, the lock is given up for a moment, so that others can bring spans.
 constexpr int decisions_at_once = 100;
-// A queue needs one turn to wake up, and another one to pass a batch on.
+// A queue needs one yield to wake up, and another one to pass a batch on.
 constexpr int turns_per_batch = 2;
 // When memory is short, this many bytes go to disk at once.
 constexpr uint64_t relief_bytes = 4 << 20;
@@ -118,12 +118,12 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     co_return Result<>();
   }
 
-  // The next components get a turn after each batch. If a whole round reached their queues at once,
-  // each of them would write it to disk and read it again. Input gets these turns too, so they end
-  // in time for the next round.
+  // Yields to the next components after each batch. If all batches of a tick reached their queues
+  // at once, each queue would write them to disk and read them again. Input runs during these
+  // yields too, so they stop in time for the next tick.
   Task<> decide_round(SteadyTime start, Duration tick) {
     Clock& clock = options().clock;
-    // While the outputs take nothing, traces wait where they are packed and can go to disk.
+    // While the outputs refuse data, traces stay in the compact store, which can spill to disk.
     const Admit admit = held().begin_round();
     while (!held().is_blocked(admit) && decide_batch(start)) {
       for (int i = 0; i < turns_per_batch && clock.steady() < start + tick / 2; ++i)
@@ -175,7 +175,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
         add(traces, late);
         for (const auto& [key, spans] : traces) added.push_back(key);
         traces = splitter.next_piece();
-        // relieve() can't get the lock meanwhile.
+        // Free memory here, since relieve() can't get the lock while this loop runs.
         if (!traces.empty() && memory_ && memory_->is_at_least(MemoryLevel::tight)) make_room(0);
       }
     }
@@ -336,7 +336,7 @@ class TailSampling final : public HoldingProcessor<Arguments>, private Sharing::
     for (auto& [sender, part] : spans.parts()) send(std::move(part.encoded), part.items, sender);
   }
 
-  // The disk doesn't return a trace.
+  // Logs and counts a trace that couldn't be read back from disk.
   void note_loss(const Error& why, int64_t spans) {
     options().logger.error("a trace is lost", {{"err", why}});
     metrics_.too_early.add();

@@ -12,7 +12,7 @@ namespace alloy::otelcol::tail_sampling {
 
 class Trace {
  public:
-  // The trace waits among `traces` for as long as this lives. It is unpacked into `room`.
+  // The trace must stay in `traces` while this object lives. It is unpacked into the buffer `room`.
   Trace(const WaitingTraces& traces, const TraceKey& key, Clock& clock, std::string& room)
       : traces_(traces), key_(key), clock_(clock), room_(room), outline_(traces.outline_of(key)) {}
 

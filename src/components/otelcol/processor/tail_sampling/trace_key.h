@@ -10,14 +10,15 @@
 
 namespace alloy::otelcol::tail_sampling {
 
-// Sixteen bytes; a shorter id is filled up with zeros, as in the original.
+// A trace id of 16 bytes. A shorter id is padded with zeros, as in Grafana Alloy.
 struct TraceKey {
   std::array<char, 16> bytes = {};
 
   TraceKey() = default;
   explicit TraceKey(std::string_view id) {
     if (id.size() == bytes.size()) [[likely]] {
-      std::copy_n(id.begin(), bytes.size(), bytes.begin());  // A fixed-size copy is inlined.
+      // The compiler inlines a fixed-size copy.
+      std::copy_n(id.begin(), bytes.size(), bytes.begin());
       return;
     }
     std::copy_n(id.begin(), std::min(id.size(), bytes.size()), bytes.begin());

@@ -151,7 +151,7 @@ void WaitingTraces::forget(Traces::iterator trace) {
 }
 
 Result<> WaitingTraces::move_to_disk(uint64_t memory_bytes_max) {
-  // The room is checked first, so that no traces are gathered in vain.
+  // Disk space is checked first, so that no traces are gathered in vain.
   TRY(disk_.check_room(disk_write_bytes));
   std::vector<Waiting*> gathered;
   uint64_t gathered_bytes = 0;

@@ -39,7 +39,7 @@ class WaitingTraces {
   size_t size() const { return traces_.size(); }
   int64_t spans() const { return spans_; }
   size_t on_disk() const { return on_disk_; }
-  // Spans are shortened and packed, so they take less here and on disk than on their way.
+  // Spans are compressed, so they take less in memory and on disk than on the wire.
   uint64_t memory_bytes() const { return memory_bytes_; }
   uint64_t disk_bytes() const { return disk_.bytes(); }
   bool has(const TraceKey& key) const { return traces_.contains(key); }
@@ -63,7 +63,7 @@ class WaitingTraces {
   // Removes a trace and gives what it had. Fails if there is none, or if the disk doesn't return
   // it.
   Result<Taken> take(const TraceKey& key);
-  // Returns how many spans the trace had. Nothing is read for that.
+  // Removes a trace without reading it, and returns its number of spans.
   int64_t drop(const TraceKey& key);
 
   // Writes spans to disk until at most `memory_bytes_max` are left in memory, or there is nothing
@@ -83,7 +83,7 @@ class WaitingTraces {
     bool is_being_written = false;
     uint8_t hops = 0;
   };
-  // A flat table knows that a trace is new without looking at any other.
+  // A flat hash table detects a new trace without reading the memory of other traces.
   using Traces = boost::unordered_flat_map<TraceKey, std::unique_ptr<Waiting>, TraceKeyHash>;
   // The traces with one deadline. Keys of removed or rescheduled traces are skipped.
   struct Moment {

@@ -35,7 +35,7 @@ void append_flattened(const ottl::Context& record, Scratch& scratch, std::string
 // its own, so all is kept in its encoding, which is several times smaller than the decoded form.
 class JoinedLogs {
  public:
-  // The budget is that of the request, because the copies must not enlarge it.
+  // The budget depends on the original request's size, so that flattened copies don't raise it.
   explicit JoinedLogs(size_t request_bytes) : budget_(request_bytes) { prefer_halves(budget_); }
 
   Result<> add(const ottl::Context& record) {
@@ -139,7 +139,7 @@ Result<std::string> edit_flattened(const otlp::Batch& logs, Clock& clock,
   std::string piece;
   Result<> added;
   TRY(records.visit(ottl::Level::log, [&](ottl::Context& record) -> Result<ottl::Verdict> {
-    // visit() would turn the error of a piece into one about the data, whatever its kind.
+    // Errors are kept in `added`, since visit() would report any error as one of invalid data.
     if (!added) return ottl::Verdict::keep;
     scratch.reset();
     append_flattened(record, scratch, piece);

@@ -43,7 +43,7 @@ struct StatementGroup {
     return ottl::Group::compile(inferred) || !ottl::Group::compile(given) ? inferred : given;
   }
   std::vector<FieldError> check_strictly() const {
-    if (infer_context) return {};  // Only the whole component knows the signal.
+    if (infer_context) return {};  // The signal is unknown at this level.
     return find_errors({.signal = signal_with(context), .context = context}, statements,
                        conditions);
   }
@@ -83,7 +83,7 @@ struct Arguments {
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
 
-  std::shared_ptr<const TransformProgram> program;  // validate() compiles the program.
+  std::shared_ptr<const TransformProgram> program;  // Compiled by validate().
 
   static constexpr auto schema() {
     using T = Arguments;

@@ -42,9 +42,9 @@ Result<> Arguments::validate() const {
 
 namespace {
 
-// Events may come so much later than their time says.
+// Log events may arrive this long after their timestamp.
 constexpr int64_t late_milliseconds = 60'000;
-// At least so much is asked for again, however often the service is asked.
+// Consecutive requests overlap by at least this many milliseconds, whatever the interval.
 constexpr int64_t overlap_min = 10'000;
 
 int64_t milliseconds_of(WallTime time) {
@@ -127,7 +127,7 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
       // The clock was ahead when the position was saved.
       if (next > end) next = end - late_milliseconds;
       const auto read = co_await read_group(service, &selection, &next, end, arguments, stop);
-      // What was passed on must not come again, whatever ended the reading.
+      // Save the position even after an error, so that forwarded events aren't read again.
       progress_.set(key, next);
       if (std::exchange(has_passed_on_, false)) {
         if (auto saved = co_await save_progress(); !saved) result = std::move(saved);

@@ -96,7 +96,8 @@ Task<Result<std::vector<std::string>>> LogService::groups(std::string prefix, st
   do {
     std::string body = fmt::format(R"({{"limit":{})", groups_max);
     if (!prefix.empty()) body += R"(,"logGroupNamePrefix":)" + json_string(prefix);
-    // The service takes only one of the two, so a pattern beside a prefix is applied here.
+    // The API takes a prefix or a pattern, not both, so with a prefix the pattern is applied
+    // locally.
     if (prefix.empty() && !pattern.empty())
       body += R"(,"logGroupNamePattern":)" + json_string(pattern);
     if (!token.empty()) body += R"(,"nextToken":)" + json_string(token);

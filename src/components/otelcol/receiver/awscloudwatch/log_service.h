@@ -41,7 +41,7 @@ class LogService {
     int64_t start = 0;  // Start and end are in milliseconds.
     int64_t end = 0;
   };
-  // Borrows the selection until it returns.
+  // Fetches a page of log events. `selection` must outlive the call.
   Task<Result<Page>> events(const Selection* selection, Window window, std::string token,
                             StopToken stop);
   // The names of groups, at most `limit`.
@@ -57,7 +57,7 @@ class LogService {
   Task<Result<std::string>> call(std::string action, std::string body, StopToken stop);
 
   const std::unique_ptr<aws::SignedClient> client_;
-  const std::unique_ptr<aws::SignedClient> tokens_;  // The client that asks for the account.
+  const std::unique_ptr<aws::SignedClient> tokens_;  // Looks up the AWS account id.
   const int64_t events_max_;
 };
 

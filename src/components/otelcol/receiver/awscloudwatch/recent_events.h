@@ -1,6 +1,6 @@
-// The events of a selection that were passed on lately. Streams of one group are stored at their
-// own pace, so an event may appear after newer ones; the last while is therefore asked for again,
-// and only what is new in it passed on.
+// Remembers the log events that were passed on lately. The streams of a log group are stored at
+// their own pace, so an event may appear after newer ones. The recent past is therefore queried
+// again, and only its new events are passed on.
 #pragma once
 
 #include <algorithm>
@@ -17,8 +17,8 @@ namespace alloy::otelcol::receiver_awscloudwatch {
 class RecentEvents {
  public:
   using BySelection = std::map<std::string, RecentEvents>;
-  // A run leaves its recent events in a file. The next run removes the file, since it would be
-  // outdated after a crash. Both calls block.
+  // Recent events are saved to a file at shutdown. The next start removes the file, since it would
+  // be outdated after a crash. Both calls block.
   static Result<> leave(const std::string& folder, const BySelection& all);
   static BySelection take(const std::string& folder);
 

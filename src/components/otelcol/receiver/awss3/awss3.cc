@@ -1,5 +1,5 @@
-// otelcol.receiver.awss3 fetches telemetry that otelcol.exporter.awss3 has put into a bucket of S3:
-// that of a time, or what a queue says is new.
+// otelcol.receiver.awss3 fetches telemetry that otelcol.exporter.awss3 has put into an S3 bucket:
+// either a time range, or the new objects that an SQS queue announces.
 #include <algorithm>
 #include <array>
 #include <deque>
@@ -26,9 +26,9 @@ constexpr Duration pause_after_failure = 5s;
 constexpr std::chrono::seconds hidden_time = 30s;
 constexpr Duration hide_interval = 10s;
 constexpr Duration refusal_pause = 10min;
-constexpr int64_t notices_max = 10;  // SQS returns no more at a time.
+constexpr int64_t notices_max = 10;  // SQS returns at most 10 messages per request.
 
-// Returns the time between two folders, or a part of it: a day is not always 24 hours.
+// Returns the step between time-based folders: a second or a minute, as days vary in length.
 Duration step_of(std::string_view format) {
   constexpr std::array<std::string_view, 6> with_seconds = {"%S", "%T", "%s", "%c", "%r", "%X"};
   const bool has_seconds = std::ranges::any_of(
@@ -45,8 +45,8 @@ bool may_hold(std::string_view name, otlp::Signal signal) {
   return is_of(signal) || std::ranges::none_of(otlp::all_signals, is_of);
 }
 
-// The name of an object doesn't tell: some stores unpack it for the download. Neither JSON nor
-// OTLP can begin with these bytes.
+// Detects compression by magic bytes, which neither JSON nor OTLP begins with. The object's name
+// doesn't tell, since some stores decompress it for the download.
 std::string_view packing_of(std::string_view object) {
   if (object.starts_with("\x1f\x8b")) return "gzip";
   return object.starts_with("\x28\xb5\x2f\xfd") ? "zstd" : "";
@@ -118,7 +118,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
         continue;
       }
       for (const std::string& name : page->names) {
-        // The configured prefix may name a signal, too; what follows it counts more.
+        // The configured prefix may name a signal too, so the rest of the name takes precedence.
         const std::string_view rest =
             std::string_view(name).substr(std::min(prefix.size(), name.size()));
         if (!may_hold(rest, signal) || !may_hold(name, signal)) continue;
@@ -194,7 +194,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       drop(name, signal, "unknown_format", "its name ends neither with .json nor with .binpb");
       co_return true;
     }
-    // An object that ends the program would be read again after each start.
+    // An object that exhausts memory would crash the program again after each start.
     const size_t bytes_max = limit > 0 ? std::min(object_bytes_max, limit / 2) : object_bytes_max;
     if (const std::string_view packing = packing_of(*data); !packing.empty())
       data = net::unpack_body(packing, *data, bytes_max);
@@ -215,8 +215,8 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
 
   Task<> follow(std::shared_ptr<Bucket> bucket, std::shared_ptr<NoticeQueue> queue,
                 const Arguments* arguments, StopToken stop) {
-    // If the queue doesn't let us hide messages, they are taken one by one for a while, so that
-    // none waits.
+    // If SQS refuses to extend messages' invisibility, they are fetched one by one for a while, so
+    // that none has to wait.
     SteadyTime one_by_one_until = SteadyTime::min();
     while (!stop.stop_requested()) {
       const auto notices =
@@ -276,7 +276,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     }
   }
 
-  int large_answers_ = 0;  // The number of downloads in a row that haven't fitted.
+  int large_answers_ = 0;  // Consecutive downloads that were too large for memory.
 };
 
 }  // namespace

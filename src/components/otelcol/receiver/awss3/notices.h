@@ -29,7 +29,7 @@ class NoticeQueue {
     std::string receipt;
     std::string body;
   };
-  // Returns at most as many as the arguments say, and as `max`.
+  // Returns at most `max` messages, and no more than the arguments allow.
   Task<Result<std::vector<Notice>>> receive(int64_t max, StopToken stop);
   // Hides the messages from other consumers for this time.
   Task<Result<>> hide(std::vector<std::string> receipts, std::chrono::seconds time, StopToken stop);

@@ -36,7 +36,7 @@ enum class Work : uint8_t {
 struct Endpoint {
   std::string_view path;
   Work work;
-  otlp::Signal signal;  // Only set if there is a receiver for such telemetry.
+  otlp::Signal signal;  // The signal that this endpoint receives, if any.
 };
 
 constexpr std::array endpoints = std::to_array<Endpoint>({
@@ -187,7 +187,7 @@ class DatadogService final : public HttpService {
                                    ? read_dictionary_traces(body, writer.scratch())
                                : is_json ? read_json_traces(body, writer.scratch())
                                          : read_packed_traces(body, writer.scratch()));
-    // Here only the headers say who sends.
+    // In this format, only the HTTP headers identify the tracer.
     payload.language = tracer.language;
     payload.language_version = request.headers.get("Datadog-Meta-Lang-Version");
     payload.tracer_version = tracer.version;

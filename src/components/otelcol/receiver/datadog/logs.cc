@@ -103,7 +103,8 @@ class LogWriter {
         put(scratch(), log.others, member.key, member.value);
       }
     }
-    // These texts become lists of attributes.
+    // The tags, and a JSON message that is expanded, become attribute lists, which are charged
+    // here.
     constexpr size_t value_bytes = 96;
     budget_.add_bytes(value_bytes * std::ranges::count(log.tags, ','));
     const bool expands = expand_ && trim(log.message).starts_with('{');
@@ -252,7 +253,7 @@ class LogWriter {
   const bool expand_;
   otlp::RequestBudget budget_;
   Builder builder_;
-  std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;  // The key is the resource.
+  std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;  // Keyed by the resource.
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
-// Metrics in columns (github.com/DataDog/agent-payload, proto/metrics/intake_v3.proto): each text
-// stands once in a dictionary, whose place 0 is an empty one; references and times are differences
-// to the one before.
+// Reads Datadog's columnar metrics (github.com/DataDog/agent-payload,
+// proto/metrics/intake_v3.proto). Strings are in a dictionary, whose entry 0 is empty. References
+// and times are delta-encoded.
 #include <bit>
 #include <vector>
 
@@ -38,7 +38,7 @@ class Column {
   // Returns 0 past the end, which left() reveals.
   uint64_t take() { return next_ < values_.size() ? values_[next_++] : 0; }
   int64_t take_signed() { return ProtobufReader::decode_zigzag(take()); }
-  // Returns the sum of the differences up to this one.
+  // Reads the next value of a delta-encoded column.
   int64_t take_reference() {
     sum_ = static_cast<int64_t>(static_cast<uint64_t>(sum_) + static_cast<uint64_t>(take_signed()));
     return sum_;
@@ -146,7 +146,7 @@ class ColumnReader {
           if (earlier == nullptr) return refuse_columns("invalid dictionary reference");
           set.insert(set.end(), earlier->begin(), earlier->end());
         }
-        // Sets of sets could grow beyond all measure.
+        // Tag sets can include other tag sets, so their total size needs a limit.
         constexpr size_t tags_max = 4'000'000;
         if (total + set.size() > tags_max) return refuse_columns("too many tags");
       }
@@ -245,13 +245,13 @@ class ColumnReader {
   }
 
   MetricWriter& writer_;
-  std::array<Column, 32> columns_;  // The index is the number of the field.
+  std::array<Column, 32> columns_;  // Indexed by protobuf field number.
   Texts common_tags_;
   Texts common_resources_;
   Texts names_;
   Texts sources_;
   std::vector<Texts> tag_sets_;
-  std::vector<Texts> resource_sets_;  // Types and names alternate.
+  std::vector<Texts> resource_sets_;  // Each set alternates resource types and names.
 };
 
 }  // namespace

@@ -20,7 +20,7 @@ void add_json_tags(const JsonNode& tags, MetricWriter& writer, TagAttributes& at
     attributes.add(writer.scratch().keep(tag), writer.scratch());
 }
 
-// Adds the subject of a series besides its host: {"type": "device", "name": "sda"}.
+// Adds a resource of a series to its attributes, such as {"type": "device", "name": "sda"}.
 void add_resource(std::string_view type, std::string_view name, Scratch& scratch,
                   TagAttributes& attributes) {
   if (type == "host") {

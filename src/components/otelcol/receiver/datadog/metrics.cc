@@ -22,12 +22,12 @@ uint64_t to_nanoseconds(int64_t seconds) {
 constexpr int64_t key_of_one = 1338;
 constexpr int64_t key_max = 32767;
 double sketch_bound(int64_t key) {
-  // Divided like this, so that the last digit is the agents' own.
+  // The formula is that of Datadog's agent, so that the bounds agree to the last digit.
   static const double keys_each = 1 / std::log(1 + 2.0 / 128);
   return std::exp(static_cast<double>(key - key_of_one) / keys_each);
 }
 
-// OpenTelemetry's buckets of scale 5, somewhat wider: 32 for each power of two.
+// OpenTelemetry's scale 5 has 32 buckets per power of two, somewhat wider than Datadog's.
 constexpr int histogram_scale = 5;
 double histogram_bound(int64_t index) {
   static const double growth = std::ldexp(std::log(2.0), -histogram_scale);
@@ -35,7 +35,7 @@ double histogram_bound(int64_t index) {
 }
 int64_t first_bucket_of(double lower) {
   int exponent = 0;
-  // The bucket of a power of two ends with it.
+  // A power of two is the inclusive upper bound of its bucket.
   if (std::frexp(lower, &exponent) == 0.5) return (int64_t{exponent - 1} << histogram_scale) - 1;
   return static_cast<int64_t>(
       std::floor(std::log(lower) * std::ldexp(1 / std::log(2.0), histogram_scale)));
@@ -43,8 +43,8 @@ int64_t first_bucket_of(double lower) {
 
 using Buckets = std::map<int64_t, uint64_t>;
 
-// Shares the values of a sketch's bucket among the buckets of the histogram that it touches, by
-// how much they have in common; what rounding leaves goes to the one with most.
+// Divides a sketch bucket's count among the histogram buckets that it overlaps, in proportion to
+// the overlap. The rounding remainder goes to the one with the largest overlap.
 void spread(int64_t key, uint64_t count, Buckets& buckets) {
   const double lower = sketch_bound(key);
   const double upper = sketch_bound(key + 1);

@@ -65,7 +65,7 @@ class MetricWriter {
     std::string key;
   };
 
-  // `version` is the program's.
+  // `version` is the version of this program.
   MetricWriter(SeriesTimes& times, std::string_view version, size_t request_bytes = 0)
       : times_(times), version_(version), budget_(request_bytes) {}
 

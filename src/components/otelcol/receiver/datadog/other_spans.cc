@@ -159,7 +159,7 @@ class AgentReader {
     });
     return event;
   }
-  // A value says its type in field 1, for zeros are left out of the others.
+  // Field 1 holds the value's type, since the value fields are omitted when they are zero.
   AnyValue any_value(std::string_view message, bool is_element = false) {
     uint64_t type = 0;
     std::string_view text;

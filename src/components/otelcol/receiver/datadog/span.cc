@@ -41,7 +41,7 @@ std::optional<uint64_t> id_of(const JsonNode& node) {
   return parse_plain<uint64_t>(node.scalar_text());
 }
 
-// JSON has one type of numbers.
+// Converts integers to doubles, since JSON has only one number type.
 void make_reals(AnyValue& value) {
   if (value.is(otlp::AnyKind::integer)) {
     value = AnyValue::real(static_cast<double>(value.as_integer()));
@@ -180,7 +180,7 @@ void SpanWriter::add_chunk(const TracerPayload& payload, const Chunk& chunk,
     const size_t values = std::ranges::count(span.tag(links_tag), ',') +
                           std::ranges::count(span.tag(events_tag), ',');
     if (!budget_.add_bytes(written_span_bytes + values * tag_value_bytes)) return;
-    // Spans of a database or queue carry its name as their service.
+    // Spans of database or queue calls have that system's name as their service name.
     const std::string_view base = span.tag("_dd.base_service");
     otlp::Span& added =
         builder_.add(scope_of(base.empty() ? span.service : base, payload, attributes, scopes));

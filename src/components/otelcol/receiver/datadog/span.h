@@ -63,7 +63,7 @@ struct DatadogSpan {
   }
 };
 
-// No span is smaller in any encoding: a request of empty ones would become a hundred times as much.
+// No real span is smaller in any encoding. A request of empty spans would expand a hundredfold.
 inline constexpr uint64_t span_bytes_min = 16;
 
 // Stands for the priority of a trace that has none.
@@ -101,7 +101,7 @@ class UpperHalves {
   using Entry = std::pair<uint64_t, uint64_t>;
   const size_t size_max_;
   Mutex mutex_;
-  std::list<Entry> entries_ GUARDED_BY(mutex_);  // The most recently used ones come first.
+  std::list<Entry> entries_ GUARDED_BY(mutex_);  // Most recently used entry first.
   std::unordered_map<uint64_t, std::list<Entry>::iterator> by_lower_ GUARDED_BY(mutex_);
 };
 
@@ -140,9 +140,9 @@ class SpanWriter {
 
 // Parsers for the span formats, with their API versions. The results borrow the body's texts.
 Result<TracerPayload> read_packed_traces(std::string_view body, Scratch& scratch);  // v0.3, v0.4
-Result<TracerPayload> read_dictionary_traces(std::string_view body, Scratch& scratch);  // v0.5
+Result<TracerPayload> read_dictionary_traces(std::string_view body, Scratch& scratch);  // API v0.5
 Result<TracerPayload> read_packed_payload(std::string_view body, Scratch& scratch);     // v0.7
-Result<TracerPayload> read_json_traces(std::string_view body, Scratch& scratch);  // v0.3, v0.4
+Result<TracerPayload> read_json_traces(std::string_view body, Scratch& scratch);  // API v0.3, v0.4
 Result<otlp::List<TracerPayload>> read_agent_payload(std::string_view body, Scratch& scratch);
 
 }  // namespace alloy::otelcol::receiver_datadog

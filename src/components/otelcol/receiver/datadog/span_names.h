@@ -5,7 +5,7 @@
 
 namespace alloy::otelcol::receiver_datadog {
 
-// Sets the name, and the attributes that belong to such work.
+// Sets the span's name and attributes by OpenTelemetry's semantic conventions.
 void follow_conventions(const DatadogSpan& from, Scratch& scratch, otlp::Span& span);
 
 }  // namespace alloy::otelcol::receiver_datadog

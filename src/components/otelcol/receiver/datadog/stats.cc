@@ -119,7 +119,7 @@ std::string normalize_tag(std::string_view text, bool starts_with_letter) {
   return tag;
 }
 
-// Operations have the names of metrics: letters, digits, dots and single underscores.
+// Operation names follow the rules of metric names: letters, digits, dots, single underscores.
 std::string normalize_operation(std::string_view text) {
   std::string name;
   for (const char c : text) {
@@ -150,7 +150,7 @@ class StatsReader {
     if (text_of(fields, 6).empty()) set_text(fields, 6, tracer_.version);
     ProtobufWriter whole;
     whole.text(3, join(fields));
-    whole.number(5, 1);  // The client computed them.
+    whole.number(5, 1);  // Marks the statistics as computed by the client.
     return whole.bytes();
   }
   // Calls `on_stats` with the statistics of each tracer.
@@ -172,7 +172,7 @@ class StatsReader {
   }
 
  private:
-  // A field's text, or all of it in the encoding of protobuf.
+  // A field's value as text, or the whole field encoded as protobuf.
   struct Field {
     std::string text;
     ProtobufWriter encoded;
@@ -197,7 +197,7 @@ class StatsReader {
   }
 
   Fields read(std::span<const Member> members) {
-    // The language is part of the name of each service that has none.
+    // An unnamed service gets a name with the tracer's language, so those copies are charged.
     constexpr size_t copies = 4;
     if (!budget_.add_items(1) || !budget_.add_bytes(copies * tracer_.language.size()))
       reader_.refuse();
@@ -230,7 +230,7 @@ class StatsReader {
     }
   }
 
-  // The resource may contain values. It is the name if the name is missing.
+  // The span's resource may contain query values. It serves as the name if that is missing.
   std::string group_message() {
     Fields fields = read(group_members);
     const std::string service = normalize_tag(text_of(fields, 1), false);

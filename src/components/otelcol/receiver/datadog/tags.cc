@@ -126,7 +126,7 @@ void TagAttributes::add(std::string_view tag, Scratch& scratch) {
       translated.starts_with("http.response.header.")) {
     const AnyValue list = AnyValue::array(scratch);
     list.as_array().push_back(scratch, AnyValue::text(value));
-    // Only the referer has a known name among the headers, and is no list.
+    // Headers become lists, except Referer, which has an attribute name of its own.
     put(scratch, resource, translated, known == referer ? AnyValue::text(value) : list);
   } else {
     put(scratch, known.empty() ? item : resource, translated, AnyValue::text(value));

@@ -154,14 +154,15 @@ class PageService final : public HttpService {
       const bool has_items = part.items > 0;
       const auto refusal = co_await forwarder_->take_converted(
           signal, std::move(part), admitted->client, "http", request.stop, admit);
-      // A full queue would now make the client repeat what has been taken.
+      // A refusal by a full queue would now make the client resend signals already accepted.
       if (!refusal && has_items) admit = Admit::beyond_size;
       if (!refusal) continue;
       refused =
           refuse(refusal->is_permanent ? 400 : 500,
                  fmt::format("failed to pass {} to next consumer: {}",
                              signal == otlp::Signal::traces ? "traces" : "logs", refusal->message));
-      // Otherwise, the client won't send the payload again: the logs must be passed on now.
+      // After a permanent refusal the client won't resend the payload, so its logs must be passed
+      // on now.
       if (!refusal->is_permanent) break;
     }
     co_return refused ? *std::move(refused) : net::ServerResponse{.status = 202};

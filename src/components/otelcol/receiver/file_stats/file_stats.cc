@@ -76,7 +76,7 @@ struct ResourceAttribute {
   }
   bool operator==(const ResourceAttribute&) const = default;
 
-  // Tells whether files with this attribute have metrics.
+  // Tells whether the filters allow metrics for a file with this value of the attribute.
   bool admits(std::string_view text) const {
     const auto matches = [&](const ValueFilter& filter) { return filter.matches(text); };
     return !enabled ||

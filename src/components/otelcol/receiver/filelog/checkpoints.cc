@@ -99,7 +99,7 @@ Result<std::vector<Checkpoint>> parse_protobuf_checkpoints(std::string_view mess
   return checkpoints;
 }
 
-// Returns the checkpoint with the longest beginning that the source has, or null.
+// Returns the checkpoint whose saved first bytes are the file's longest prefix, or null.
 const Checkpoint* find_by_beginning(std::span<const Checkpoint> checkpoints,
                                     file_tail::ByteSource& source) {
   size_t longest = 0;
@@ -119,7 +119,7 @@ const Checkpoint* find_by_beginning(std::span<const Checkpoint> checkpoints,
 }  // namespace
 
 Result<std::vector<Checkpoint>> parse_checkpoints(std::string_view database) {
-  // The first two pages describe the database, each after every other transaction.
+  // The first two pages are bbolt's meta pages, which transactions update alternately.
   constexpr uint64_t magic = 0xED0CDAED;
   enum MetaField : uint8_t { magic_at = 16, page_size_at = 24, root_at = 32, transaction_at = 64 };
   if (number_at<uint32_t>(database, magic_at) != magic) return fail("it is no database of bbolt");

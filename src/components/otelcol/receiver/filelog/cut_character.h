@@ -10,8 +10,8 @@
 
 namespace alloy::otelcol::receiver_filelog {
 
-// A container's runtime cuts long lines also within a character. Its beginning is kept in `cut` for
-// the next part of that stream.
+// A container runtime may cut a long line within a character. The character's first bytes are kept
+// in `cut` for the next part of that stream.
 inline void move_cut_character(std::string& line, const operators::Chain& chain,
                                std::array<std::string, 2>& cut) {
   const size_t stream = line.find(' ') + 1;

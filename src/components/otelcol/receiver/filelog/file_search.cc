@@ -96,7 +96,8 @@ bool ends_within_any(const std::string& path, std::vector<AlikeFile>& others, bo
            // The other file may have grown since its text was kept.
            if (!alike.text().starts_with(text) && !text.starts_with(alike.text())) return false;
            const std::string& name = alike.path;
-           // The instances of a program, each in its folder, begin with the same lines.
+           // A short match across folders proves no copy: instances of a program log the same first
+           // lines.
            if (size < file_tail::header_bytes_max && real_folder(name) != real_folder(path))
              return false;
            const auto earlier = inspect(name);
@@ -104,7 +105,7 @@ bool ends_within_any(const std::string& path, std::vector<AlikeFile>& others, bo
                                             : is_log_of_its_own(*info, *earlier, new_since_ns)))
              return false;
            const auto other = file_tail::open_file(name);
-           // Which name of a file is read is decided later.
+           // If two names refer to the same file, the one to read is chosen later.
            std::error_code ignored;
            return other && file_tail::Print::of_file(other->get(), size) == end &&
                   !std::filesystem::equivalent(path, name, ignored);
@@ -240,7 +241,7 @@ Result<std::vector<std::string>> FileSearch::find(const std::vector<std::string>
   return paths;
 }
 
-// A file as sorting sees it.
+// A file with its sort keys.
 struct FileSearch::Candidate {
   std::string path;
   // One key per sort rule: a number or a text.
@@ -304,7 +305,8 @@ void FileSearch::remove_doubles(std::vector<std::string>& paths,
   constexpr size_t usual_fingerprint_bytes = 1000;
   const bool beginning_decides = fingerprint_bytes_ < usual_fingerprint_bytes;
   std::map<std::string, std::vector<AlikeFile>> by_beginning;
-  // A log that has only its header yet must not yield to its rotated files, since it knows them.
+  // A followed log that has only its header so far wins over its rotated files, which it tracks
+  // itself.
   enum class Rank : unsigned char { followed, other, rotated };
   std::map<std::string, Rank> ranks;
   file_tail::Directories directories;

@@ -20,7 +20,7 @@ class FileSearch {
  public:
   static Result<FileSearch> create(const Arguments& arguments);
 
-  using Sizes = std::map<std::string, int64_t>;  // The key is the path.
+  using Sizes = std::map<std::string, int64_t>;  // File sizes by path.
   // The paths, sorted. `followed` are those of the last search, which stay. On mounts that hang,
   // nothing is touched: what is followed there stays followed. Blocks.
   Result<std::vector<std::string>> find(const std::vector<std::string>& followed,
@@ -62,7 +62,7 @@ class FileSearch {
   std::optional<SearchExpression> expression_;  // Extracts the sort keys from paths.
   std::optional<SearchExpression> group_;
   std::vector<Sorting> sorting_;
-  size_t first_count_ = 0;  // 0 means all files.
+  size_t first_count_ = 0;  // How many files to take in sort order; 0 means all.
 };
 
 }  // namespace alloy::otelcol::receiver_filelog

@@ -112,16 +112,17 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       co_await table->await_former_run(folder, &clock(), LoadStop::of(options().services));
     using file_tail::StoredPositions;
     auto* const stored = options().services.find<outgoing::StoredData>();
-    // The folder of a storage extension may outlast the program's own.
+    // A storage extension's folder may outlive the program's storage folder.
     quiet_ = table != nullptr ? &table->quiet_files() : nullptr;
     if (storage || table == nullptr) quiet_ = &own_quiet_.emplace(folder, quiet_);
     const auto open = [&]() -> Result<StoredPositions> {
       TRY(auto opened, StoredPositions::open(folder, stored));
-      TRY(opened.absorb(folder + "/compressed"));  // Earlier releases have kept archives apart.
+      TRY(opened.absorb(folder + "/compressed"));  // Earlier releases kept archive offsets here.
       return opened;
     };
     CO_TRY(auto kept, co_await run_blocking(options().executor.blocking(), open));
-    // Since an earlier run, new files may have been written that nobody has read.
+    // This is a first start only without stored positions; otherwise new files may have unread
+    // lines.
     is_first_look_ = kept.positions->text_hash() == 0;
     marks_ = std::move(kept.marks);
     positions_ = std::move(kept.positions);
@@ -160,7 +161,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     }
   }
 
-  // This function and the following ones block.
+  // This function and the following ones make blocking calls.
   void look(const GivenPointer& pointer, const StopToken& stop) {
     const Given& given = *pointer;
     const bool is_new = std::exchange(last_, pointer) != pointer;
@@ -172,7 +173,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     };
     const auto find = [&] { return given.search.find(followed_, hanging, note, &too_old); };
     auto found = find();
-    if (!found) return;  // Files that are already being read stay.
+    if (!found) return;  // If the search fails, the files being read are kept.
     std::vector<std::string> vanished;
     std::ranges::set_difference(followed_, *found, std::back_inserter(vanished));
     if (!vanished.empty() && any_is_back(vanished)) found = find();
@@ -257,7 +258,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       if (!checkpoints || checkpoints->empty()) continue;
       Positions taken;
       for (const std::string& path : paths) {
-        if (stop.stop_requested()) return;  // The next run repeats the whole takeover.
+        if (stop.stop_requested()) return;  // The next start imports all positions again.
         const auto compression =
             is_compressed(arguments, path) ? Compression::gz : Compression::none;
         if (const auto offset = find_checkpoint(*checkpoints, path, compression))
@@ -265,7 +266,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
       }
       for (const auto& [key, position] : taken) positions_->put(key, position);
       logger().info("took over the positions of another program", {{"path", database}});
-      is_first_look_ = false;  // Files without a checkpoint appeared after that program ran.
+      // Files without a checkpoint appeared after the other program had run.
+      is_first_look_ = false;
       return;
     }
   }
@@ -274,7 +276,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   void leave_out_quiet(const Given& given, const file_tail::HangingMounts& hanging,
                        std::vector<std::string>& paths) const {
     const Arguments& arguments = given.arguments;
-    // Only followed files are deleted.
+    // With delete_after_read, old files aren't skipped, since only files that are read get deleted.
     if (arguments.exclude_older_than == 0s || arguments.delete_after_read) return;
     for (const file_tail::TailState& state : targets_->states()) {
       if (hanging.concern(state.key.path)) continue;
@@ -313,7 +315,7 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
     is_complete_ = targets_->reconcile(search_);
   }
 
-  // Deletes files that are durable to their end, and lets the system forget what was read.
+  // Deletes files whose lines are all stored durably, and drops read data from the page cache.
   void tidy_up(const Arguments& arguments, const file_tail::HangingMounts& hanging) {
     for (const file_tail::TailState& state : targets_->states()) {
       if (hanging.concern(state.key.path)) continue;
@@ -412,7 +414,8 @@ class Filelog final : public AwaitingComponentWith<Arguments> {
   std::vector<std::string> copies_;    // The sorted paths last skipped as copies.
   file_tail::FileSearch search_;
   bool is_complete_ = false;
-  std::map<std::string, file_tail::Tail::Durable, std::less<>> durable_;  // As of the last poll.
+  // The durably stored bytes per file, at the last poll.
+  std::map<std::string, file_tail::Tail::Durable, std::less<>> durable_;
 };
 
 Result<> check_without_files(const Arguments& arguments) {

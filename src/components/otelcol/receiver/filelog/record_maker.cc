@@ -118,8 +118,8 @@ void RecordMaker::go_to(const FilePlace& place, Source& source, const Rules& rul
   std::erase_if(source.files, [](const auto& each) { return each.first.expired(); });
 }
 
-// The header and the count of records come from the file itself, so nothing has to be stored. No
-// record waits after go_to() if there is anything to count, so the lock isn't needed.
+// The file's header and record count are recomputed from the file, so nothing has to be stored. No
+// lock is needed: if there is anything to count, go_to() has left no record waiting.
 Result<> RecordMaker::count_earlier(const FilePlace& place, const Source& source,
                                     const Rules& rules) {
   File& file = *source.file;
@@ -162,7 +162,7 @@ void RecordMaker::add_record(std::string_view text, int64_t offset, Source& sour
   if (std::exchange(source.is_truncated, false)) return;
   const Arguments& arguments = rules.arguments;
   std::string valid;
-  // A line outlives its batch of records, and may have megabytes. Joined and mended texts don't.
+  // A plain line outlives the batch and may be huge, so only joined or repaired texts are copied.
   const auto keep = [&](std::string_view body) {
     const bool is_line = !rules.pattern && valid.empty();
     return is_line || source.only_counts ? body : batch.scratch.keep(body);
@@ -213,7 +213,7 @@ void RecordMaker::add_entry(AnyValue body, int64_t offset, Source& source, const
         AnyValue::integer(static_cast<int64_t>(file.records)));
   }
   if (rules.has_offsets) {
-    // A record that has begun before a rotation lies before the beginning of this file.
+    // A record that began before a rotation would have a negative offset, so it gets 0.
     put(batch.scratch, entry.attributes, "log.file.record_offset",
         AnyValue::integer(std::max<int64_t>(offset, 0)));
   }
@@ -255,7 +255,7 @@ void RecordMaker::add_lines(const LogBatch& lines, const FilePlace& place, Sourc
                             const Rules& rules, Batch& batch, std::vector<Entry>& entries) {
   source.file->before = source.file->now;
   source.file->now.offset = place.end;
-  // The first line may have a part from the file before, so the others are measured from the end.
+  // The first line may begin in the previous file, so the others' offsets count from the end.
   const auto others = lines.entries.subspan(1);
   source.line_end = place.begin;
   add_line(lines.entries.front().line, source, rules, batch, entries);
@@ -273,7 +273,7 @@ void RecordMaker::add_lines(const LogBatch& lines, const FilePlace& place, Sourc
       hold_line(lines.delivery, {.line = std::exchange(part.line, {})}, holds);
       part.delivery = holds.back();
     }
-    // A part for each line would take many times the memory of short lines.
+    // Adjacent parts are merged, as one per line would take far more memory than short lines.
     if (kept > 0 && parts[kept - 1].delivery == part.delivery)
       parts[kept - 1].bytes += part.bytes;
     else
@@ -325,7 +325,7 @@ Result<> RecordMaker::take(const LogBatch& lines) {
   return reached;
 }
 
-// Components that keep nothing can get the same lines again. Otherwise, the records wait here.
+// If multiline or an operator keeps state, refused records wait here. Else their lines are reread.
 Result<> RecordMaker::pass_on(Batch& batch, bool has_memory) {
   if (batch.dropped > 0) forwarder_->count_dropped_records("unreadable", batch.dropped);
   if (batch.too_large > 0) forwarder_->count_dropped_records("too_large", batch.too_large);

@@ -56,22 +56,22 @@ class RecordMaker final : public LogsReceiver,
     std::optional<operators::RecordPattern> pattern;
     std::vector<std::pair<std::string, operators::Interpolation>> attributes;
     std::vector<std::pair<std::string, operators::Interpolation>> resource;
-    bool has_memory = false;  // Records may wait for others.
+    bool has_memory = false;  // Records may be held back to be joined with others.
     bool has_offsets = false;
   };
   using RulesPointer = std::shared_ptr<const Rules>;
 
-  // This sums up the lines of one file before an offset.
+  // The state that results from a file's lines up to an offset.
   struct Progress {
     int64_t offset = 0;
     uint64_t records = 0;
     std::string header;
-    std::string uncounted;                   // Counting has paused within this record.
-    std::shared_ptr<const FileFacts> facts;  // Null until the header has ended.
+    std::string uncounted;                   // The incomplete record where counting paused.
+    std::shared_ptr<const FileFacts> facts;  // Null until the file's header is fully read.
   };
   struct File {
     Progress now;
-    Progress before;  // The last batch began here, and may come again.
+    Progress before;  // The state before the last batch, which may be retried.
   };
   struct Part {
     size_t bytes = 0;
@@ -83,14 +83,14 @@ class RecordMaker final : public LogsReceiver,
     std::string path;
     uint64_t path_hash = std::hash<std::string>()(path);
     std::map<std::weak_ptr<const void>, File, std::owner_less<>> files;
-    File* file = nullptr;  // The file of the last lines.
+    File* file = nullptr;  // The file that the latest lines came from.
     int64_t line_end = 0;  // The offset after the last line and its newline.
     bool only_counts = false;
     bool is_truncated = false;  // The text is the rest of a record that has been passed on.
     // The lines of a record that may still continue.
     std::string text;
     // Patterns see the text without the carriage returns of its line ends, so that `$` matches
-    // there. This marks the newlines that had one, up to the last of them.
+    // there. Each flag says whether a newline had one; trailing false flags are omitted.
     std::vector<bool> had_return;
     std::deque<Part> parts;
     size_t counted = 0;     // The text's bytes that are counted in `held_bytes_`.
@@ -154,7 +154,7 @@ class RecordMaker final : public LogsReceiver,
   DeferredWork deferred_;
   std::optional<Arguments> given_;  // Only update() uses these arguments.
 
-  // Shared by those that make records: the rules and sources stay the same until they are done.
+  // Locked in shared mode while records are made, so that the rules and sources don't change.
   SharedMutex making_;
   mutable Mutex mutex_;
   RulesPointer rules_ GUARDED_BY(mutex_);

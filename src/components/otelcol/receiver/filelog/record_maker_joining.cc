@@ -88,7 +88,7 @@ void RecordMaker::limit_held(const Rules& rules, Batch& batch, std::vector<Entry
         *std::ranges::min_element(sources_, {}, [](const auto& each) {
            return each.second->counted > 0 ? each.second->grown_at : SteadyTime::max();
          })->second;
-    // The rest may still wait with the rules before an update.
+    // The remaining bytes may belong to records begun under the rules from before an update.
     if (quietest.counted == 0) return;
     ended_early_.add();
     end_record(quietest, rules, batch, entries);

@@ -19,7 +19,7 @@ constexpr size_t unpacked_bytes_max = 256 << 20;
 // A small event may be unpacked to this size, and a larger one to so many times its own.
 constexpr size_t unpacked_bytes_min = 32 << 20;
 constexpr size_t packing_ratio_max = 200;
-// Only so much of the unpacked size raises the budget.
+// The unpacked size only raises the memory budget up to this compression ratio.
 constexpr size_t packing_ratio_usual = 32;
 
 struct EventOptions {
@@ -140,8 +140,8 @@ class EventReader {
 }  // namespace
 
 Result<Event> read_event(std::string_view message, net::RequestMemory* memory) {
-  // No claim on memory covers a connection, as it does a push over HTTP. A client never splits a
-  // chunk that is refused, so Fluentd's usual one of 8 MB must fit under any limit.
+  // Unlike an HTTP push, a connection has no MemoryClaim. A client never splits a refused chunk, so
+  // Fluentd's usual one of 8 MB must fit under any limit.
   constexpr uint64_t ceiling_bytes_min = 128 << 20;
   const uint64_t ceiling = std::max(bytes_of_share({.parts = 1}), ceiling_bytes_min);
   TRY(auto event, under_ceiling(ceiling, [&] { return EventReader().read(message, memory); }));

@@ -16,7 +16,7 @@ struct Event {
   std::string_view chunk;  // The id to acknowledge, borrowed from the message.
 };
 
-// `message` is one whole value of MessagePack. `memory`, if any, is asked before it is unpacked.
+// `message` is one complete MessagePack value. Unpacking reserves from `memory`, if it is set.
 Result<Event> read_event(std::string_view message, net::RequestMemory* memory = nullptr);
 
 }  // namespace alloy::otelcol::receiver_fluentforward

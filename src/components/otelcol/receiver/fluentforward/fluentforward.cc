@@ -122,7 +122,7 @@ class EventSink final : public incoming::LineSink {
   // ever.
   Task<Result<>> take(std::string_view message, StopToken stop) {
     auto event = read_event(message, &memory_);
-    // Only the event tells whether its client would send it again.
+    // This waits for memory, as only the decoded event tells whether its client would resend it.
     for (Duration waited = 0s; waited < memory_timeout; waited += memory_pause) {
       if (event || !memory_.has_refused() || event.error().kind() == ErrorKind::full ||
           stop.stop_requested())
@@ -157,7 +157,7 @@ class EventSink final : public incoming::LineSink {
     co_return Result<>();
   }
 
-  // Any other client would not repeat what it has written, so its connection waits.
+  // A client that asks for no acknowledgement never resends, so its connection waits instead.
   Task<> take_unanswered(const otlp::Part* logs, StopToken stop) {
     const auto taken = co_await shared_->forwarder->take_unanswered(
         logs->encoded, logs->items, "http", Backoff(100ms, 1s), Duration::max(), std::move(stop));

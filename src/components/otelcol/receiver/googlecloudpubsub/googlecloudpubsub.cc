@@ -220,7 +220,7 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
         options());
   }
 
-  // Returns the reason for the end.
+  // Pulls messages until the stream ends, and returns why it has ended.
   Task<std::string> pull(std::shared_ptr<GoogleClient> client, const Arguments* arguments,
                          bool* has_received, StopToken stop) {
     auto metadata = co_await client->metadata(stop);
@@ -246,7 +246,8 @@ class PubSubReceiver final : public FetchingReceiver<Arguments, ConsumerExports>
     co_return (co_await call->finish()).to_string();
   }
 
-  // Pub/Sub refuses a call at once, so one that lasts is well, even without messages.
+  // Pub/Sub refuses a bad call at once, so a call that stays open is healthy, even without
+  // messages.
   Task<> report_when_lasting(StopToken stop) {
     constexpr Duration lasting = 10s;
     if (co_await clock().sleep(lasting, std::move(stop)) == Wake::elapsed)

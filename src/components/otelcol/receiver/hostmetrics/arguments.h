@@ -16,7 +16,7 @@ constexpr auto enum_names(MatchType) {
   return std::array{EnumName{MatchType::strict, "strict"}, EnumName{MatchType::regexp, "regexp"}};
 }
 
-// The Collector has another name for the list in each scraper.
+// The list's name is a parameter, since the Collector names it differently in each scraper.
 template <const char* list_name>
 struct NameList {
   std::vector<std::string> names;

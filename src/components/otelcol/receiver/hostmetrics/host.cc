@@ -65,7 +65,7 @@ void add_huge_pages(const NamedNumbers& memory, SwitchedMetricsBuilder& builder)
   }
 }
 
-// The names are in the order of the kernel's counters. A dash stands for a number without a use.
+// The names are in the order of the kernel's counters. A dash stands for an unused counter.
 constexpr std::string_view nfs3_procedures =
     "NULL GETATTR SETATTR LOOKUP ACCESS READLINK READ WRITE CREATE MKDIR SYMLINK MKNOD REMOVE "
     "RMDIR RENAME LINK READDIR READDIRPLUS FSSTAT FSINFO PATHCONF COMMIT";
@@ -242,7 +242,7 @@ Result<> scrape_cpu(const Host& host, CpuTimes& last, SwitchedMetricsBuilder& bu
     // The time spent waiting can go backwards.
     for (size_t i = 0; i < now.size(); ++i) share[i] = std::max(now[i] - last[cpu][i], 0.0);
     const double elapsed = std::accumulate(share.begin(), share.end(), 0.0);
-    if (elapsed <= 0) continue;  // Zeros would lower the average of all CPUs.
+    if (elapsed <= 0) continue;  // Zero utilization would skew the CPUs' average.
     for (double& each : share) each /= elapsed;
     shares[cpu] = share;
   }

@@ -42,7 +42,7 @@ struct Host {
   double cpu_count() const { return static_cast<double>(stat.numbered("cpu").size()); }
 };
 
-// Utilization is the difference to the last scrape, so the callers keep these from one to the next.
+// Utilization is computed from the change since the last scrape, so callers keep these CPU times.
 using CpuTimes = std::map<std::string, std::array<double, 8>>;
 struct ProcessTimes {
   WallTime time;

@@ -20,7 +20,7 @@ class HostScraper {
  public:
   using Arguments = receiver_hostmetrics::Arguments;
   static constexpr std::string_view type = "host_metrics";
-  static constexpr bool has_shares = true;  // See Scraped::shares.
+  static constexpr bool has_shares = true;  // Points and failures are counted per scraper.
 
   static Result<> check(const Arguments& arguments) {
     const std::string proc = paths_of(arguments).proc;

@@ -15,7 +15,7 @@ struct ProcessStat {
   char state = '?';
   std::vector<double> numbers;
 
-  // `field` is the number that proc(5) gives it.
+  // `field` is the field's number in /proc/pid/stat, as listed in proc(5).
   double at(size_t field) const { return field - 3 < numbers.size() ? numbers[field - 3] : 0; }
 };
 

@@ -188,7 +188,7 @@ class HttpChecker {
         start_(options.clock.wall()) {
     for (const Target& target : arguments_.targets)
       for (std::string& url : target.urls()) checks_.push_back({&target, std::move(url), nullptr});
-    // A trace costs a new connection for each check.
+    // Measuring timings or TLS needs a new connection per check, so it is only done if enabled.
     is_traced_ = std::ranges::any_of(arguments_.switches.metrics, [](const auto& entry) {
       const auto& [name, given] = entry;
       return given.enabled && (catalog.find(name)->unit == "ns" || name.contains(".tls."));

@@ -28,7 +28,7 @@ struct Point {
   std::string_view measurement;
   std::vector<Tag> tags;
   std::vector<Field> fields;
-  std::optional<int64_t> time;  // In the unit of the request.
+  std::optional<int64_t> time;  // In the request's precision unit.
 
   const Field* find(std::string_view key) const {
     for (const Field& field : fields)

@@ -31,7 +31,7 @@ uint64_t whole(double value) {
   return value > 0 && value < 0x1p63 ? static_cast<uint64_t>(value) : 0;
 }
 
-// StatsD's input says since when it has counted.
+// Returns the start time of counting, which Telegraf's StatsD input puts into a field.
 uint64_t start_of(const Point& point) {
   const Point::Field* field = point.find("start_time");
   const auto* text = field ? std::get_if<std::string_view>(&field->value) : nullptr;

@@ -19,7 +19,7 @@ class MetricWriter {
 
   Scratch& scratch() { return builder_.scratch(); }
   void add(const Point& point, uint64_t time_ns);
-  // Fields that are neither numbers nor part of a metric: texts and booleans have no place in one.
+  // Returns the number of fields that were left out, since metrics can't hold texts or booleans.
   size_t left_out() const { return left_out_; }
   // Fails if the points' tags, which the metric of each field repeats, exceed the budget.
   Result<otlp::Part> build();
@@ -34,7 +34,7 @@ class MetricWriter {
     uint64_t start_ns = 0;
     double count = 0;
     double sum = 0;
-    std::vector<std::pair<double, double>> buckets;  // Upper bound, cumulative count.
+    std::vector<std::pair<double, double>> buckets;  // Pairs of upper bound and cumulative count.
     std::vector<std::pair<double, double>> quantiles;
   };
   // The information in a point's tags, besides its own attributes.

@@ -28,7 +28,7 @@ struct DatagramServer::State {
         metrics(registry),
         tasks(std::move(executor)) {}
 
-  // Reads one datagram to the end of the batch.
+  // Parses one datagram, and appends its spans to the batch.
   void read(std::string_view datagram, Batch& batch) const {
     if (datagram.size() > options.packet_bytes_max) return count_dropped("too_large");
     auto part = read_thrift_call(options.protocol, datagram);

@@ -60,7 +60,7 @@ class BatchService final : public HttpService {
   const std::shared_ptr<Forwarder> forwarder_;
 };
 
-// The arguments of a server together with where it listens, which Listener compares.
+// A server's address and arguments. Listener compares them to detect a change.
 template <class Arguments>
 struct Listening {
   std::string endpoint;

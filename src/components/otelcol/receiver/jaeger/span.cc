@@ -27,7 +27,7 @@ std::optional<std::string_view> take_text(Attributes& attributes, std::string_vi
   return text;
 }
 
-// Without a parent of its own, a span belongs below what it refers to in its trace.
+// Returns the span's parent id, or else the id of a span that it refers to in the same trace.
 uint64_t parent_of(const Relations& relations) {
   if (relations.parent != 0) return relations.parent;
   uint64_t followed = 0;

@@ -15,7 +15,7 @@ struct Reference {
   bool is_follower = false;  // FOLLOWS_FROM rather than CHILD_OF.
 };
 
-// The relations of a span. The rest is already in an otlp::Span.
+// The ids and references that link a span to others. Its other fields are in an otlp::Span.
 struct Relations {
   TraceId trace;
   uint64_t span = 0;

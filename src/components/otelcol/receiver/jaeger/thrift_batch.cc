@@ -44,7 +44,7 @@ class BatchReader {
 
  private:
   void read_process(otlp::Attributes& attributes) {
-    attributes.clear();  // If a batch has several, the last one counts.
+    attributes.clear();  // Only a batch's last process field counts.
     std::string_view service;
     reader_.read_struct([&](const ThriftField& field) {
       if (field.is(1, ThriftType::text)) return service = reader_.text(), true;

@@ -12,7 +12,7 @@ namespace alloy::otelcol::receiver_jaeger {
 
 // A Batch in the binary protocol, as the body of a request.
 Result<otlp::Part> read_thrift_batch(std::string_view body);
-// A call of emitBatch, as a datagram.
+// Parses a datagram that contains a Thrift call of emitBatch.
 Result<otlp::Part> read_thrift_call(ThriftReader::Protocol protocol, std::string_view datagram);
 
 }  // namespace alloy::otelcol::receiver_jaeger

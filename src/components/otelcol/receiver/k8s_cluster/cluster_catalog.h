@@ -33,7 +33,7 @@ class ClusterCatalog {
   const MetricCatalog& all() const { return catalog_; }
   const std::vector<NodeMetric>& node_conditions() const { return node_conditions_; }
   const std::vector<NodeMetric>& allocatable_types() const { return allocatable_types_; }
-  // Tells whether a metric with one of the prefixes, between which blanks stand, is switched on.
+  // Tells whether a metric with one of the space-separated prefixes is enabled.
   bool has_any_on(std::string_view prefixes, const Switches& switches) const;
 
  private:

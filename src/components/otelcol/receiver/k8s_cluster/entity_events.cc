@@ -65,7 +65,7 @@ void EntityEvents::note(const Kind& kind, ObservedPointer before, ObservedPointe
   const auto change =
       waiting_.try_emplace(std::move(key), Change{std::move(before), nullptr}).first;
   change->second.after = std::move(after);
-  // Nobody has heard of an object that came and went meanwhile.
+  // An object that was created and deleted between two reports needs no event.
   if (change->second.before == nullptr && change->second.after == nullptr) waiting_.erase(change);
 }
 

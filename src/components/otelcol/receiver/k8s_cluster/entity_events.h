@@ -12,7 +12,7 @@ namespace alloy::otelcol::k8s_cluster {
 // Changes of one object that wait are merged, so there are never many more than there are objects.
 class EntityEvents {
  public:
-  // `interval` is how often all states are repeated; the events tell their readers.
+  // `interval` is how often all states are repeated. Each event reports it to its consumers.
   EntityEvents(const ClusterState& cluster, Duration interval)
       : cluster_(cluster), interval_(interval) {}
 

@@ -47,7 +47,7 @@ struct Plan {
   }
 };
 
-// The state that the tasks of one term share. They all run on the component's strand.
+// The state that the tasks of one leadership term share. They all run on the component's strand.
 struct Following {
   const Arguments& arguments;
   const ClusterCatalog& catalog;
@@ -149,7 +149,7 @@ Task<> ClusterReceiver::follow(const Arguments* arguments, const ClusterCatalog*
   });
   for (const std::string_view plural : plan.lacking)
     logger().warn("the API server doesn't have this kind of object", {{"resource", plural}});
-  // Old servers lack some kinds, which is no fault. This one was asked for by name, though.
+  // Old servers lack some kinds, which is fine. But OpenShift's quotas were asked for explicitly.
   health.set_own(contains(plan.lacking, openshift_quotas.names.plural)
                      ? "distribution is openshift, but the server has no clusterresourcequotas"
                      : "");
@@ -194,7 +194,7 @@ Task<> ClusterReceiver::report_metrics(Following* following, StopToken stop) {
     } else {
       following->health.recover(following);
     }
-    // After a delay, collections are skipped.
+    // Collections that were missed because of a delay are skipped.
     next = std::max(next + interval, clock().steady());
     co_await clock().sleep_until(next, stop);
   }

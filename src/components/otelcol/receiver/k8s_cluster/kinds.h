@@ -24,7 +24,7 @@ extern const Kind stateful_sets;
 extern const Kind jobs;
 extern const Kind cron_jobs;
 extern const Kind autoscalers;
-// Defined in volumes.cc.
+// These resource kinds are defined in volumes.cc.
 extern const Kind volumes;
 extern const Kind volume_claims;
 // Defined in services.cc.

@@ -14,7 +14,7 @@ struct ObservedNamespace final : ObservedObject {
     builder.add("k8s.namespace.phase", phase.empty() ? -1 : static_cast<int>(phase == "Active"));
   }
 
-  // The Collector leaves out the labels of this kind.
+  // The Collector omits a namespace's labels from its entity.
   std::vector<Entity> entities(const Kind&, const ClusterState&) const override {
     Entity entity{.type = "k8s.namespace", .id_name = "k8s.namespace.uid", .id = meta.uid};
     entity.add("k8s.namespace.", {{"name", meta.name},

@@ -46,7 +46,7 @@ struct OwnerReference {
   void add_to(Entity& entity) const;
 };
 
-// A number for the metric with this name, which is a literal.
+// A value of the named metric. The name is a string literal.
 struct Reading {
   std::string_view metric;
   double value = 0;
@@ -77,7 +77,7 @@ struct ObservedObject : kubernetes::ClusterObject {
  protected:
   // The resource has the name, the uid and the namespace already.
   virtual void add_metrics(const Collection& collection, SwitchedMetricsBuilder& builder) const = 0;
-  // Returns the entity with its id and the facts.
+  // Returns the entity with its id and its descriptive attributes.
   Entity begin_entity(const Kind& kind) const;
 };
 
@@ -85,7 +85,7 @@ struct KindNames {
   std::string_view kind;  // As entity events call it: "Deployment".
   // The prefix of the kind's attributes: "k8s.deployment". Empty if the kind isn't reported itself.
   std::string_view subject;
-  std::string_view metric_prefixes;  // The prefixes are separated by blanks.
+  std::string_view metric_prefixes;  // Prefixes of metric names, separated by blanks.
   std::string_view api_prefix;
   std::string_view plural;
   bool is_namespaced = true;
@@ -105,7 +105,7 @@ T read_with_metadata(JsonNode object) {
   return result;
 }
 
-// Returns the kind of objects whose spec and status `read` reads into a T.
+// Describes a kind of Kubernetes object, whose spec and status the function `read` parses into a T.
 template <class T, T (*read)(JsonNode)>
 constexpr Kind make_kind(const KindNames& names) {
   using enum ObservedObject::Detail;

@@ -11,7 +11,7 @@
 namespace alloy::otelcol::k8s_cluster {
 namespace {
 
-// The metrics number these from 1. Any other text has the next number.
+// Metrics report these names as numbers from 1 on. An unknown name gets the next number.
 constexpr std::string_view pod_phases[] = {"Pending", "Running", "Succeeded", "Failed"};
 constexpr std::string_view pod_reasons[] = {"Evicted", "NodeAffinity", "NodeLost", "Shutdown",
                                             "UnexpectedAdmissionError"};
@@ -53,7 +53,7 @@ struct PodContainer {
   std::string image;
   std::string_view state;  // One of container_states, or empty.
   std::string reason;
-  std::string last_reason;  // Why its previous run ended.
+  std::string last_reason;  // Why the container last terminated.
   std::optional<int64_t> started;
   bool operator==(const PodContainer&) const = default;
 

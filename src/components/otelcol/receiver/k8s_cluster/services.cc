@@ -29,7 +29,7 @@ ObservedSlice read_slice(JsonNode object) {
   for (const JsonNode endpoint : object["endpoints"].elements()) {
     const JsonNode conditions = endpoint["conditions"];
     const std::string zone(endpoint["zone"].text());
-    // These are the meanings that the API gives to conditions that aren't set.
+    // Conditions that aren't set get the defaults that the Kubernetes API defines.
     const bool is_ready = !conditions["ready"] || conditions["ready"].boolean();
     const bool is_serving = conditions["serving"] ? conditions["serving"].boolean() : is_ready;
     const bool is_terminating = conditions["terminating"].boolean();

@@ -9,7 +9,7 @@ constexpr std::string_view volume_phases[] = {"Pending", "Available", "Bound", "
                                               "Failed"};
 constexpr std::string_view claim_phases[] = {"Pending", "Bound", "Lost"};
 
-// Bytes of storage, if the list of resources has any.
+// Returns the storage size in bytes from a Kubernetes resource list, if it has one.
 std::optional<int64_t> read_storage(JsonNode resources) {
   const auto amount = kubernetes::parse_quantity(resources["storage"].scalar_text());
   return amount ? std::optional(amount->whole) : std::nullopt;

@@ -26,7 +26,7 @@ constexpr std::string_view azure_scope =
 
 enum class AzureForm : uint8_t {
   text,           // A text, omitted if empty.
-  required_text,  // A text, written even if it is missing.
+  required_text,  // A text field that is written even if the input lacks it.
   integer,
   any,
 };

@@ -8,7 +8,7 @@
 
 namespace alloy::otelcol::receiver_kafka {
 
-// The Span of model.proto, encoded.
+// Converts a Jaeger span from JSON to an encoded Span of model.proto.
 Result<std::string> jaeger_span_from_json(std::string_view json);
 
 }  // namespace alloy::otelcol::receiver_kafka

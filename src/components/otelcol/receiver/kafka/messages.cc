@@ -42,7 +42,7 @@ Result<MessageContent> append_checked(Signal signal, std::string_view message,
   return MessageContent{.items = items, .left_out = 0, .problem = ""};
 }
 
-// A message with a single span.
+// Reads a Kafka message that holds a single Jaeger span.
 Result<otlp::Part> read_jaeger_span(std::string_view span) {
   ProtobufWriter batch;
   batch.text(1, span);
@@ -108,7 +108,7 @@ MessageContent append_record(BodyKind kind, std::string_view body, uint64_t now_
   begin(1, resource);  // LogsData.resource_logs
   begin(2, scope);     // ResourceLogs.scope_logs
   begin(2, record);    // ScopeLogs.log_records
-  begin(5, value);     // LogRecord.body
+  begin(5, value);     // The protobuf field LogRecord.body.
   protobuf::append_bytes_field(encoded, static_cast<uint32_t>(kind), body);
   protobuf::append_fixed64_field(encoded, 11, now_ns);  // LogRecord.observed_time_unix_nano
   return {.items = 1, .left_out = 0, .problem = ""};

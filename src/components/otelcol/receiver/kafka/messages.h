@@ -13,11 +13,11 @@
 
 namespace alloy::otelcol::receiver_kafka {
 
-// What a message has. Parts of it that can't be read are left out.
+// Counts the items of a message, and those left out because they can't be read.
 struct MessageContent {
   size_t items = 0;
   size_t left_out = 0;
-  std::string problem;  // Explains why they are left out.
+  std::string problem;  // The reason why items were left out.
 };
 
 // Reads one message and appends its telemetry to `encoded`, unless it fails. Items without a time

@@ -138,7 +138,7 @@ Result<ReceiverSettings> receiver_settings_of(const Arguments& arguments, otlp::
   }
   settings.tokens = std::move(client.tokens);
   settings.group.topics = own.topic.empty() ? own.topics : std::vector{own.topic};
-  // A block that only sets the encoding is about the usual topics.
+  // A block that only sets the encoding uses the default topics.
   if (settings.group.topics.empty()) settings.group.topics = Arguments().of(signal).topics;
   settings.group.excluded_topics = own.exclude_topics;
   settings.group.group_id = arguments.group_id;

@@ -18,17 +18,17 @@ constexpr size_t joined_messages_max = 1000;
 constexpr size_t joined_bytes_max = 256 << 10;
 // The limit for memory that waits for the next batch.
 constexpr size_t spare_bytes_max = 8 << 20;
-// How often to look for the end of a partition.
+// How often a partition's end offset is read.
 constexpr uint64_t end_interval_ns = 100'000'000;
 // An exporter sends this many requests at once by default, and would store further ones on disk.
 constexpr size_t under_way_max = 10;
 constexpr size_t under_way_few = under_way_max / 2;
-// Components that gather telemetry answer late, and get the rest after this time. As the batch
-// waits for their answers anyway, it may be longer than busy backends take.
+// Batching components acknowledge late, so further messages are sent after this time regardless.
+// The batch waits for all acknowledgements anyway, so this may exceed a busy backend's latency.
 constexpr Duration room_timeout = 200ms;
-// This limits all waits for room in a batch: the next component may take many more side by side.
+// Limits a batch's total wait for free capacity: the next component may take many more at once.
 constexpr Duration batch_room_timeout = 1s;
-// When asked to stop, wait this long for answers: exporters store what takes a second.
+// At a stop, acknowledgements are awaited this long. Exporters store a batch after 1 s.
 constexpr Duration answer_timeout = 2s;
 constexpr std::string_view offset_metric = "otelcol_kafka_receiver_current_offset_ratio";
 constexpr std::string_view lag_metric = "otelcol_kafka_receiver_offset_lag_ratio";
@@ -172,7 +172,7 @@ void TelemetryGatherer::show_offsets(const kafka::Message& message, uint64_t now
   }
   source.offset->set(static_cast<double>(message.offset));
   if (message.details == nullptr) return;
-  // The end moves with the broker's responses, which have many messages each.
+  // The partition's end offset only changes per broker response, so it isn't read for each message.
   if (message.offset + 1 >= source.end_offset || now_ns - source.end_read_at > end_interval_ns) {
     source.end_offset = message.details->end_offset();
     source.end_read_at = now_ns;
@@ -201,7 +201,7 @@ std::shared_ptr<std::string> TelemetryGatherer::take_memory() {
   return memory;
 }
 
-// Keeps the memory that nobody else has any more.
+// Keeps the items' buffers for reuse, unless they are still shared.
 void TelemetryGatherer::reuse_memory(std::vector<Item> items) {
   for (Item& item : items) {
     if (item.encoded.use_count() != 1) continue;
@@ -236,7 +236,8 @@ bool TelemetryGatherer::add(const kafka::Message& message) {
   }
   Item& item = growing_.back();
   const size_t bytes_before = item.encoded->size();
-  const auto content = read(message, now, *item.encoded);  // This appends to the earlier messages.
+  // Appends to the encoded earlier messages.
+  const auto content = read(message, now, *item.encoded);
   bytes_ += item.encoded->size() - bytes_before + (item.client ? bytes_of(*item.client) : 0);
   if (!content) {
     note_unreadable(message, content.error().message(), 1);
@@ -260,7 +261,7 @@ void TelemetryGatherer::forget(const kafka::Partition& partition) {
     messages_ -= item.messages;
     return true;
   });
-  if (growing_.empty()) bytes_ = 0;  // No delivery would reset the count.
+  if (growing_.empty()) bytes_ = 0;  // No later send would reset the byte count.
 }
 
 Task<Result<>> TelemetryGatherer::deliver(StopToken stop) {
@@ -295,9 +296,8 @@ std::optional<int64_t> TelemetryGatherer::finished_until(const kafka::Partition&
   return first != delivering_.end() ? first->offset : end;
 }
 
-// The items are offered in their order. If the next components answer soon, only a few are under
-// way at a time. Processors may take a while to gather what they pass on, and then get everything
-// at once.
+// Passes the items on in order. If the next components answer quickly, only a few are in flight.
+// Processors that take a while to batch their output get everything at once.
 Task<> TelemetryGatherer::offer_due(TaskGroup* passing, StopToken stop, StopToken abandon) {
   paused_.clear();
   for (const Item& item : delivering_)
@@ -316,7 +316,7 @@ Task<> TelemetryGatherer::offer_due(TaskGroup* passing, StopToken stop, StopToke
   }
 }
 
-// False if the next component takes long, or if there is no time to wait for it.
+// Waits until few items are in flight. Returns false after a timeout or a stop request.
 Task<bool> TelemetryGatherer::wait_for_room(StopToken stop) {
   while (under_way_ > under_way_few) {
     if (co_await answered_.wait(stop, room_timeout) != Wake::notified) co_return false;
@@ -367,8 +367,8 @@ bool TelemetryGatherer::is_behind_pause(const Item& item) const {
   return paused != paused_.end() && paused->second <= item.offset;
 }
 
-// Makes one attempt, and waits for its answer and the pause after it until `abandon`. No item is
-// offered while an earlier one of its partition pauses. The end of a partition finishes its items.
+// Tries once to deliver the item, then waits for the answer and any backoff until `abandon`. Later
+// items of a partition wait out that backoff. Items of a lost partition count as finished.
 Task<> TelemetryGatherer::pass_on(Item* item, StopToken stop, StopToken abandon) {
   using enum Item::State;
   // After a stop, the outputs may be those of another configuration.
@@ -397,7 +397,7 @@ Task<> TelemetryGatherer::pass_on(Item* item, StopToken stop, StopToken abandon)
 // Returns nothing if the item is dropped.
 std::optional<Duration> TelemetryGatherer::pause_after(Item& item, const Refusal& refusal) {
   outgoing::RetryPolicy policy = settings_.retries;
-  policy.has_waiting_client = true;  // All of the time counts, since its partition waits.
+  policy.has_waiting_client = true;  // All waiting time counts, as the partition is blocked.
   std::optional<Duration> pause;
   if (!refusal.is_permanent) {
     pause = item.retries.next({.wait = refusal.retry_after.value_or(0s)}, policy,

@@ -1,5 +1,5 @@
-// Makes telemetry of the messages of one signal, and passes it on: message by message, each with
-// what Kafka knows of it; or many at once, if the next component joins them anyway.
+// Converts one signal's Kafka messages to telemetry and passes it on: one by one with their Kafka
+// metadata, or many at once if the next component batches them anyway.
 #pragma once
 
 #include <functional>
@@ -24,8 +24,8 @@ struct GathererSettings {
   std::vector<std::string> headers;  // Headers that become resource attributes.
   outgoing::RetryPolicy retries;
   // With the next two flags, a failed message blocks later ones instead of being dropped.
-  bool holds_failed = false;   // For messages whose retries have run out.
-  bool holds_invalid = false;  // For messages that are unreadable or refused for good.
+  bool holds_failed = false;   // Applies to messages whose retries have run out.
+  bool holds_invalid = false;  // Unreadable or permanently refused messages block.
   // Tells whether the next component joins messages anyway. A null function means that it doesn't.
   std::function<bool()> may_join;
 };
@@ -54,7 +54,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
     int32_t broker = -1;
     std::shared_ptr<void> kept_series = nullptr;
     Counter* records = nullptr;
-    Counter* messages = nullptr;  // `records` under its former name.
+    Counter* messages = nullptr;  // The count of `records`, under its old name.
     Counter* bytes = nullptr;
     Gauge* offset = nullptr;  // Null until there is a message.
     Gauge* lag = nullptr;
@@ -79,7 +79,7 @@ class TelemetryGatherer final : public kafka::Gatherer {
   Source& source_of(const kafka::Message& message);
   // Whether the message can follow those of the last item.
   bool continues(const Source& source) const;
-  // Logs and counts the message, or the parts of it that are left out.
+  // Logs and counts a message, or parts of one, that can't be decoded.
   void note_unreadable(const kafka::Message& message, std::string_view why, size_t parts);
   Result<MessageContent> read(const kafka::Message& message, uint64_t now_ns,
                               std::string& encoded) const;
@@ -104,19 +104,19 @@ class TelemetryGatherer final : public kafka::Gatherer {
   std::vector<Item> growing_;
   size_t messages_ = 0;      // The messages in the growing batch.
   size_t bytes_ = 0;         // The growing batch's encoded size, including headers.
-  bool are_joined_ = false;  // Whether the growing batch joins messages.
+  bool are_joined_ = false;  // Whether the current batch merges its messages.
   std::vector<Item> delivering_;
   size_t under_way_ = 0;  // This many items wait for the next component's answer.
   // The value is the first offset of an item that waits for another attempt.
   std::map<kafka::Partition, int64_t> paused_;
-  bool has_news_ = false;  // A pause or a partition has ended.
+  bool has_news_ = false;  // A backoff has ended, or a partition is gone.
   alloy::Event answered_;  // Wakes the wait for answers. Other receivers have their own `Event`.
-  // Memory of earlier batches: for large messages, new memory would cost more than what is done
-  // with it.
+  // Buffers of earlier batches are reused: for large messages, allocating costs more than
+  // processing.
   std::vector<std::shared_ptr<std::string>> spare_;
   size_t spare_bytes_ = 0;
   std::list<Source> sources_;  // The most recently used source comes first.
-  std::list<Source> ended_;    // The items that are being delivered may point to these.
+  std::list<Source> ended_;    // Ended sources, which items in delivery may still point to.
 };
 
 }  // namespace alloy::otelcol::receiver_kafka

@@ -24,7 +24,7 @@ std::optional<double> seconds_of(const kafka::NumericSettings& settings, const s
 void add_brokers(const kafka::ClusterState& state, SwitchedMetricsBuilder& builder) {
   builder.add("kafka.brokers", state.brokers.size());
   for (const auto& [id, settings] : state.broker_settings) {
-    // The finest unit that is set is the one that the broker follows.
+    // The broker uses the retention setting with the finest unit.
     auto seconds = seconds_of(settings, "log.retention.ms", 1ms);
     if (!seconds) seconds = seconds_of(settings, "log.retention.minutes", 1min);
     if (!seconds) seconds = seconds_of(settings, "log.retention.hours", 1h);

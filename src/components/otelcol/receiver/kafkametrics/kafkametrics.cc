@@ -98,7 +98,7 @@ class KafkaScraper {
   }
 
  private:
-  // The builder tells which requests are needed.
+  // The metrics enabled in `builder` decide which requests are sent.
   Task<Result<kafka::ClusterState>> read(const SwitchedMetricsBuilder* builder, StopToken stop) {
     // Once a broker answers, nothing interrupts the library, so this also limits a stop.
     const Duration timeout = arguments_.timing.timeout > 0s ? arguments_.timing.timeout : 10s;

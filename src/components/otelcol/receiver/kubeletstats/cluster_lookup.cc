@@ -39,7 +39,7 @@ Task<Result<VolumeAttributes>> ClusterLookup::read_claim(std::string name_space,
 Task<Result<>> ClusterLookup::add_claimed_volumes(PodsByUid* pods, StopToken stop) {
   std::erase_if(claims_, [&](const auto& entry) { return !pods->contains(entry.first.first); });
   Result<> outcome;
-  // A silent API server must not delay the metrics once for each claim.
+  // One deadline covers all volume claims, so a silent API server delays the metrics only once.
   const SteadyTime deadline = options_.clock.steady() + timeout_;
   for (auto& [uid, pod] : *pods) {
     for (auto& [name, volume] : std::exchange(pod.volumes, {})) {

@@ -15,7 +15,7 @@ Amounts amounts_of(JsonNode resources) {
           .bytes = memory ? static_cast<double>(memory->whole) : 0};
 }
 
-// One container without an amount leaves the whole pod without it.
+// If one container has no CPU or memory amount, the pod's sum has none either.
 Amounts joined(const Amounts& left, const Amounts& right) {
   const auto add = [](double a, double b) { return a > 0 && b > 0 ? a + b : 0; };
   return {.cores = add(left.cores, right.cores), .bytes = add(left.bytes, right.bytes)};

@@ -35,7 +35,7 @@ struct VolumeDetails {
 
 struct PodDetails {
   std::string name_space;
-  Allowance allowance;  // The sums of those amounts that all containers have.
+  Allowance allowance;  // The sums of the requests and limits that every container sets.
   std::map<std::string, ContainerDetails, std::less<>> containers;
   std::map<std::string, VolumeDetails, std::less<>> volumes;
 };
@@ -46,7 +46,7 @@ Result<PodsByUid> parse_pods(std::string_view json);
 // Returns the name of the volume to which a PersistentVolumeClaim is bound.
 Result<std::string> parse_claim(std::string_view json);
 Result<VolumeAttributes> parse_persistent_volume(std::string_view json);
-// Reads a list with one node.
+// Reads the capacity from a NodeList that contains one node.
 Result<Amounts> parse_node_capacity(std::string_view json);
 
 }  // namespace alloy::otelcol::receiver_kubeletstats

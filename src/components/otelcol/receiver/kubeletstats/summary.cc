@@ -81,7 +81,7 @@ class SummaryReader {
   };
 
   bool wants(Group group) const { return contains(selection_.groups, group); }
-  // The names of a pod are repeated for each of its parts.
+  // Charges the budget for a pod's names, which are repeated for each of its parts.
   bool charge(const Pod& pod) {
     return budget_.add_items(1) &&
            budget_.add_repeated(pod.uid.size() + pod.name.size() + pod.name_space.size());

@@ -116,7 +116,7 @@ class Converter final : public ExportedReceiver<LogBatch>,
   void fill(otlp::LogRecord& record, const LogEntry& entry, int64_t read_at_ns,
             Scratch& scratch) const {
     record.time_unix_nano = static_cast<uint64_t>(entry.timestamp_ns);
-    // Lines that a source keeps in memory then come again as the same bytes, which routing needs.
+    // Using the read time makes a retried line encode to the same bytes, which routing needs.
     record.observed_time_unix_nano = static_cast<uint64_t>(
         read_at_ns != 0 ? read_at_ns : clock_.wall().time_since_epoch().count());
     record.body = otlp::AnyValue::text(entry.line);

@@ -119,7 +119,7 @@ net::ServerResponse refuse(const Refusal& refusal, Encoding encoding) {
   return response;
 }
 
-// An endpoint with a final slash gives a path like "//v1/traces". The status keeps the method.
+// An endpoint with a final slash gives a path like "//v1/traces". The redirect keeps the method.
 net::ServerResponse redirect_or_refuse(const net::ServerRequest& request) {
   std::string clean = clean_path(request.path);
   if (clean == request.path) return net::text_response(404, "404 page not found");
@@ -128,8 +128,8 @@ net::ServerResponse redirect_or_refuse(const net::ServerRequest& request) {
   return {.status = 307, .headers = {{"Location", std::move(clean)}}};
 }
 
-// Readers of OTLP pass over fields that they don't know, so such a request is a success by which
-// nothing arrives.
+// Detects JSON in another format. OTLP readers skip unknown fields, so such a request would succeed
+// without delivering anything.
 bool is_in_foreign_form(otlp::Signal signal, std::string_view json, std::string_view converted) {
   if (otlp::count_items(signal, converted) > 0) return false;
   return json.contains("\"instrumentation") || (json.contains(':') && !json.contains("\"resource"));

@@ -24,7 +24,7 @@ Result<> Arguments::validate() const {
 
 namespace {
 
-// The arguments of a server together with where it listens, which Listener compares.
+// A server's address and arguments. Listener compares them to detect a change.
 struct HttpListening {
   std::string endpoint;
   HttpArguments arguments;

@@ -9,7 +9,7 @@
 namespace alloy::otelcol::receiver_postgresql {
 namespace {
 
-// Says which point a column of an answer is.
+// Maps a column of a query's result to a metric and an attribute.
 struct Column {
   std::string_view name;
   std::string_view metric;

@@ -11,7 +11,7 @@
 namespace alloy::otelcol::receiver_prometheus {
 namespace {
 
-// The pieces over which the points of a family are spread.
+// The range of sub-batches over which the points of a metric family are spread.
 struct PieceRange {
   size_t samples = 0;
   size_t first = 0;
@@ -26,8 +26,8 @@ uint64_t hash_of_point(const Series& series, const SeriesStore& store) {
   return stable_hash(labels);
 }
 
-// The last sample that describes the resource, and each scope, of each target. The staleness marker
-// of a former description doesn't replace one.
+// Holds, per target and scope, the index of the last sample that describes the resource or scope. A
+// staleness marker for an earlier description doesn't replace that sample.
 using Origins = std::map<TargetKey, std::map<ScopeKey, uint32_t>>;
 
 TargetKey target_of(const Series& series, const SeriesStore& store) {
@@ -144,7 +144,8 @@ class PieceCutter {
     return last_key_;
   }
 
-  // Returns the keys with which further pieces begin. A metric stays whole if it can.
+  // Returns the keys at which the batch is cut into pieces. A metric stays in one piece if
+  // possible.
   std::vector<Key> find_cuts(const BatchPiece& whole) {
     std::vector<std::pair<Key, uint64_t>> points;
     points.reserve(whole.samples.size() + whole.histograms.size());
@@ -190,7 +191,7 @@ uint64_t bytes_of_points(const MetricBatch& batch, const SeriesStore& store) {
 
 size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStore& store) {
   constexpr uint64_t sample_bytes_min = 512;
-  // Smaller batches aren't worth a look.
+  // A piece has at least this many samples, so small batches need no size estimate.
   constexpr size_t samples_min = 1000;
   const size_t samples = batch.samples.size() + batch.histograms.size();
   if (samples <= 2 * samples_min) return samples_min;

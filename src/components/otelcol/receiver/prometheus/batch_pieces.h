@@ -31,12 +31,12 @@ uint64_t bytes_of_points(const MetricBatch& batch, const SeriesStore& store);
 // Returns how many samples like those of the batch take about `bytes` while they are converted.
 size_t samples_within(uint64_t bytes, const MetricBatch& batch, const SeriesStore& store);
 
-// The Collector's rules make an ordinary metric of `otel_scope_info`.
+// Under the Collector's rules, `otel_scope_info` is an ordinary metric.
 enum class ScopeInfo : unsigned char { describes_scope, is_metric };
 
 struct PieceSizes {
   size_t samples = 0;
-  size_t whole_metric_max = 0;  // Processors may add up the points of a metric.
+  size_t whole_metric_max = 0;  // Metrics up to this size stay whole: processors may sum them.
   // A piece whose points take more than twice this much is divided further, also by time.
   uint64_t bytes = UINT64_MAX;
 };

@@ -38,7 +38,7 @@ void EarlyParts::join(const otlp::Digest& key, Point& point, SteadyTime now) {
   if (!point.sum) point.sum = parts.sum;
   auto& buckets = point.buckets;
   buckets.insert(buckets.end(), parts.buckets.begin(), parts.buckets.end());
-  // A repeated request brings its bounds again.
+  // A retried request brings the same bucket bounds again, so duplicates are removed.
   std::ranges::sort(buckets, RisingNumbers());
   buckets.erase(std::ranges::unique(buckets, {}, &std::pair<double, double>::first).begin(),
                 buckets.end());

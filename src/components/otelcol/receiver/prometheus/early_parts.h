@@ -15,8 +15,8 @@ namespace alloy::otelcol::receiver_prometheus {
 
 class EarlyParts {
  public:
-  // Keeps the points without a count, and completes the others. Returns the number of points whose
-  // count is no longer waited for.
+  // Holds back points whose count series hasn't come yet, and completes the others with held parts.
+  // Returns the number of points whose count is no longer waited for.
   size_t join(Families& families, SteadyTime now);
 
  private:

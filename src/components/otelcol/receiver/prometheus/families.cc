@@ -72,7 +72,7 @@ std::string_view value_of(const std::vector<Label>& labels, std::string_view nam
   return {};
 }
 
-// Buckets between others that a histogram leaves out, and OpenTelemetry writes out.
+// Counts the empty buckets between a native histogram's spans, which OpenTelemetry writes out.
 uint64_t empty_buckets_of(const std::vector<BucketSpan>& spans) {
   uint64_t count = 0;
   for (size_t i = 1; i < spans.size(); ++i) {
@@ -99,7 +99,7 @@ std::string key_of_family(std::string_view name, Kind kind) {
   return key;
 }
 
-// A staleness marker is no time.
+// Converts a creation time to milliseconds. A staleness marker (NaN) or a huge value gives 0.
 int64_t created_ms_of(double seconds) {
   return std::abs(seconds) < 1e15 ? static_cast<int64_t>(seconds * 1000) : 0;
 }
@@ -137,7 +137,7 @@ std::vector<Label> Families::attributes_of(const Family& family, const Point& po
 
 Result<Families::Place> Families::place_of(const Series& series) {
   std::vector<Label> labels = labels_of(series);
-  // A source may name each text once for all series, but here each point has its own.
+  // A source may send a label once for all series, but here each point gets a copy, so charge it.
   size_t bytes = 0;
   for (const Label& label : labels) bytes += label.name.size() + label.value.size();
   if (!budget_.add_bytes(bytes)) TRY(budget_.check());
@@ -177,7 +177,7 @@ Family& Families::family_of(const Series& series, const Place& place,
   if (is_aggregated_ && metadata.type != FamilyType::summary)
     metadata.type = type_declared_by_target(store_.label(sent_series(series), metric_name_label));
   std::string_view name = place.name;
-  // A counter keeps the name of its samples. Parts that only gauge histograms have are unknown.
+  // A counter keeps its samples' name. Series that only gauge histograms have get the type unknown.
   const bool has_parts =
       metadata.type != FamilyType::counter && metadata.type != FamilyType::gauge &&
       metadata.type != FamilyType::unknown && metadata.type != FamilyType::stateset;
@@ -194,8 +194,8 @@ Family& Families::family_of(const Series& series, const Place& place,
     kind = Kind::exponential_histogram;  // A native histogram's stale marker is a plain sample.
   }
   ScopeFamilies& scope = place.target->scopes[place.scope];
-  // The start time of a counter joins it if the counter has the family's name, without "_total". In
-  // the Collector it joins either.
+  // A _created sample gives the start time only to a counter with the family's name, without
+  // "_total". In the Collector, it also applies to a counter with "_total".
   if (metadata.type == FamilyType::counter && name.ends_with(created_suffix)) {
     const std::string family(family_name(name));
     auto counter = scope.by_name.find(key_of_family(family, kind));
@@ -206,7 +206,7 @@ Family& Families::family_of(const Series& series, const Place& place,
   Family*& known = scope.by_name[key_of_family(name, kind)];
   if (known == nullptr) {
     known = scope.families.emplace_back(std::make_unique<Family>()).get();
-    // Each scope and target repeats these texts, and so does each form on the way to a backend.
+    // Each scope and target repeats the help and unit, as does each conversion towards a backend.
     constexpr size_t copies = 3;
     budget_.add_written(copies * (metadata.help.size() + metadata.unit.size()));
     known->name = name;
@@ -262,7 +262,7 @@ void Families::add_part(Family& family, Point& point, const Place& place, double
 void Families::add_sample(const Sample& sample, const Place& place) {
   Family& family = family_of(*sample.series, place, nullptr);
   Point& point = point_of(family, place, sample.timestamp_ms);
-  // A point has one time, and a metric one point for its attributes.
+  // A metric has one point per set of attributes, so a sample with another time is dropped.
   if (point.time_ms != sample.timestamp_ms) {
     ++dropped_;
     return;
@@ -278,7 +278,7 @@ void Families::add_sample(const Sample& sample, const Place& place) {
       point.sum = sample.value;
       break;
     case Kind::sum:
-      // A counter with metadata of its own may just have such a name.
+      // A series ending in _created that has its own metadata is an ordinary counter.
       if (is_created && family.is_monotonic && known_.find(*sample.series) == nullptr) {
         point.created_ms = created_ms_of(sample.value);
       } else {
@@ -305,7 +305,7 @@ Result<> Families::add(const MetricBatch& batch) {
   }
   for (const Sample& sample : batch.samples) {
     TRY(Place place, place_of(*sample.series));
-    // Later components read the labels of such a series once for each point.
+    // Later components read the labels of target_info and otel_scope_info once for each point.
     constexpr size_t origin_bytes_max = 256 << 10;
     const bool is_scope_info = place.name == "otel_scope_info" && rules_ == nullptr;
     if ((is_scope_info || place.name == "target_info") &&

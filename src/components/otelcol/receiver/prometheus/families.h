@@ -43,7 +43,7 @@ struct Point {
   std::optional<double> count;
   std::optional<double> sum;
   int64_t created_ms = 0;                          // The creation time, or 0 if unknown.
-  std::vector<std::pair<double, double>> buckets;  // Bounds or quantiles, and their values.
+  std::vector<std::pair<double, double>> buckets;  // Pairs of bucket bound (or quantile) and value.
   const NativeHistogram* native = nullptr;
   std::vector<const Exemplar*> exemplars;
 };
@@ -81,7 +81,7 @@ struct Target {
   std::map<ScopeKey, ScopeFamilies> scopes;
 };
 
-// The name without what the series of one family differ in: "_bucket", "_created" and the like.
+// Returns a series' name without suffixes such as "_bucket" and "_created".
 std::string_view family_name(std::string_view name);
 // Tells whether a series with this name describes a resource or a scope, and becomes no point.
 inline bool describes_origin(std::string_view name) {
@@ -109,13 +109,13 @@ class Families {
   std::vector<Label> attributes_of(const Family& family, const Point& point) const;
   const BatchTarget* scraped() const { return scraped_; }
   const CollectorRules* collector_rules() const { return rules_; }
-  // Samples that have no place beside another one of their series, or no bound.
+  // Counts samples that conflict with another one of their series, or lack a bucket bound.
   size_t dropped() const { return dropped_; }
   // Native histograms whose buckets lie too far apart to be written out.
   size_t too_wide() const { return too_wide_; }
 
  private:
-  // A series, taken apart.
+  // A series, split into its target, scope and name.
   struct Place {
     const Series* series = nullptr;
     Target* target = nullptr;

@@ -36,7 +36,7 @@ class KnownMetadata {
     const auto known = by_family_.find(family);
     return known == by_family_.end() ? nullptr : known->second;
   }
-  // Null if nothing is known.
+  // Returns the series' metadata, or null if none is known.
   const FamilyMetadata* find(const Series& series) const {
     const Entry* entry = entries_.find(series.slot());
     return entry != nullptr && entry->uid == series.uid() ? entry->metadata : nullptr;

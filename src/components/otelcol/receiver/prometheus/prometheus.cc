@@ -39,7 +39,7 @@ struct Exports {
   }
 };
 
-// A queue has to store a batch at once, which it wouldn't for a source with its own disk.
+// Makes queues store the batch at once, which they wouldn't for a source that has it on disk.
 DeliveryPointer storing_at_once(const DeliveryPointer& whole) {
   return Delivery::create([whole](const Delivery::Settlement& settled) {
     if (settled.outcome == Delivery::Outcome::failed &&
@@ -132,11 +132,11 @@ class Converter final : public ExportedReceiver<MetricBatch>,
         part.histograms = histograms;
         part.exemplars = exemplars;
         part.created = created;
-        // A series that has ended in one piece may go on in the next.
+        // A series that ends in one piece of the batch may continue in the next piece.
         return convert(part, bytes_of_points(part, store_),
                        &piece == &pieces.back() ? batch.samples : std::span<const Sample>());
       });
-      // A client sends the rest again, but a scrape doesn't.
+      // After a failure, a pushing client resends the remaining pieces, but a scrape doesn't.
       if (!taken && batch.delivery && taken.error().kind() != ErrorKind::invalid) return taken;
       if (taken) rest.admit();
       if (first_error) first_error = std::move(taken);
@@ -147,12 +147,14 @@ class Converter final : public ExportedReceiver<MetricBatch>,
   // Afterwards, the metadata of the series that have a staleness marker in `finished` is forgotten.
   Result<> convert(const MetricBatch& batch, uint64_t point_bytes,
                    std::span<const Sample> finished) {
-    // Requests get memory by their size, so those that grow much mustn't do so side by side.
+    // Requests get memory by their size, so those that expand a lot must be converted one at a
+    // time.
     constexpr size_t usual_sample_bytes = 128;
     const Offer offer(
         {.batch_bytes = (batch.samples.size() + batch.histograms.size()) * usual_sample_bytes});
     if (point_bytes > Offer::bytes_without_turn()) Offer::wait_for_turn();
-    // A scrape doesn't come again. An aggregation counts its own refused results.
+    // A scrape is never retried, so a refusal loses it. An aggregation counts its own refused
+    // results.
     const bool is_last_chance = !batch.delivery && !current_batch_facts().is_aggregated;
     Written written;
     {

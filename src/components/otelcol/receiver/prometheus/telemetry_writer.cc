@@ -44,7 +44,7 @@ std::pair<std::string_view, std::string_view> split_instance(std::string_view in
   return {host, instance.substr(colon + 1)};
 }
 
-// Tells whether a name or address means the same machine elsewhere.
+// Tells whether a name or address means the same machine when used on another host.
 bool is_known_elsewhere(std::string_view host) {
   boost::system::error_code error;
   const auto address = boost::asio::ip::make_address(std::string(host), error);
@@ -52,7 +52,7 @@ bool is_known_elsewhere(std::string_view host) {
   return !address.is_loopback() && !address.is_unspecified();
 }
 
-// The id in a label, as long as it has to be: shorter ones have zeros in front.
+// Returns the id in a label, padded with leading zeros to the required length.
 std::optional<std::string> id_of(std::string_view text, size_t size) {
   auto bytes = from_hex(text.substr(0, size * 2));
   if (bytes) bytes->insert(0, size - bytes->size(), '\0');
@@ -175,7 +175,7 @@ class Writer {
     if (points_ > points_before) metrics.push_back(scratch_, lazy);
   }
 
-  // Parts without their count are no histogram or summary yet.
+  // Samples only form a complete histogram or summary once its _count is there.
   static bool is_whole(Kind kind, const Point& point) {
     switch (kind) {
       case Kind::histogram:
@@ -248,7 +248,7 @@ class Writer {
       made.flags = otlp::no_recorded_value;
       return;
     }
-    // The buckets of an aggregated histogram have lost fractions, and must still add up.
+    // Aggregated bucket counts were rounded to integers, so the count is taken from their sum.
     made.count = current_batch_facts().is_aggregated ? in_buckets : to_count(*point.count);
     made.sum = point.sum;
   }

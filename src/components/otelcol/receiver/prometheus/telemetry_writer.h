@@ -13,7 +13,7 @@ struct Written {
   size_t without_count = 0;  // Histograms and summaries that were left out.
 };
 
-// `version` is the version of this program, which represents the scope of metrics without one.
+// Metrics without a scope get this program as their scope, with `version` as its version.
 Written write_telemetry(const Families& families, std::string_view version);
 
 }  // namespace alloy::otelcol::receiver_prometheus

@@ -65,7 +65,7 @@ class RedisScraper {
   }
 
  private:
-  // The connection outlives a collection, so it has a stop of its own.
+  // The connection outlives a single scrape, so it has its own stop source.
   Task<Result<redis::Info>> ask(StopToken stop) {
     if (client_ == nullptr) hang_up_ = StopSource();
     const std::stop_callback pass_on(stop,

@@ -66,7 +66,8 @@ Task<Result<std::unique_ptr<AmqpLink>>> AmqpLink::open(AmqpOptions options, AnyE
                           .tls = link->options_.tls},
                          std::move(blocking), real_clock().steady() + idle_max, std::move(stop)));
   CO_TRY(co_await link->shake_hands());
-  link->connection_->set_deadline(SteadyTime::max());  // keep_up() now detects silence.
+  // From here on, keep_up() detects a silent broker.
+  link->connection_->set_deadline(SteadyTime::max());
   co_return link;
 }
 
@@ -118,7 +119,7 @@ Task<Result<>> AmqpLink::attach() {
   CO_TRY(const AmqpValue begun, co_await expect(begin_code));
   next_transfer_ = static_cast<uint32_t>(begun[1].number);
   CO_TRY(const AmqpValue attached, co_await expect(attach_code));
-  // The reason comes with the end that follows.
+  // If the broker refuses the link, the detach frame that follows has the reason.
   if (attached[5].is_null()) CO_TRY(co_await expect(detach_code));
   next_message_ = static_cast<uint32_t>(attached[9].number);
   grant_credit();

@@ -28,13 +28,13 @@ struct AmqpMessage {
 
 enum class Outcome : uint8_t {
   accepted,
-  failed,  // The broker may deliver it again.
+  failed,  // The broker may redeliver the message.
 };
 
 // All methods must be called on one strand.
 class AmqpLink {
  public:
-  // Opens everything up to the queue. `stop` ends the connection, then and later.
+  // Opens the connection, session and link to the queue. `stop` ends the connection at any time.
   static Task<Result<std::unique_ptr<AmqpLink>>> open(AmqpOptions options, AnyExecutor blocking,
                                                       Clock* clock, StopToken stop);
 
@@ -59,7 +59,7 @@ class AmqpLink {
   Task<Result<>> attach();
   Task<Result<>> expect_protocol(std::string_view header);
   Task<Result<>> read_more(size_t size);
-  // The next frame with something in it; it is borrowed until the next call.
+  // Returns the next non-empty frame, which is valid until the next call.
   Task<Result<Frame>> read_frame();
   // Reads the next frame, and fails unless it is this performative.
   Task<Result<AmqpValue>> expect(uint64_t code);

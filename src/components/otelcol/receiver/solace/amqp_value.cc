@@ -7,7 +7,7 @@ namespace {
 
 constexpr int nesting_max = 16;
 
-// After a step beyond the end everything reads as zero and is broken.
+// Reads bytes in order. After a read beyond the end, it is broken and returns only zeros.
 class Bytes {
  public:
   explicit Bytes(std::string_view& rest) : rest_(rest) {}
@@ -106,7 +106,7 @@ void Bytes::read_elements(std::string_view content, size_t width, uint8_t type, 
   const uint64_t count = elements.number(width);
   const bool is_array = type >= 0xe0;
   const auto element_type = is_array ? static_cast<uint8_t>(elements.number(1)) : uint8_t{0};
-  // Elements of an array may have no bytes, of a list they have one at least.
+  // An array's elements may take zero bytes, while a list's take at least one.
   if (elements.is_broken() || count > content.size() + 1 || (is_array && element_type == 0)) {
     refuse();
     return;

@@ -184,7 +184,7 @@ class SolaceReceiver final : public FetchingReceiver<Arguments> {
     }
   }
 
-  // Returns why it has ended.
+  // Serves one connection to the broker, and returns why it ended.
   Task<Error> serve(const AmqpOptions* options, const Arguments* arguments, StopToken stop) {
     StopSource connection;
     const std::stop_callback relay(stop, [connection]() mutable { connection.request_stop(); });

@@ -25,7 +25,7 @@ enum class SpanKind : uint8_t { internal = 1, producer = 4, consumer = 5 };
 constexpr std::string_view queue_kind = "queue";
 constexpr std::string_view topic_endpoint_kind = "topic-endpoint";
 
-// A number of a message's field and the attribute that it becomes, as it is.
+// Maps a protobuf field number to the attribute that gets the field's unchanged value.
 struct Attribute {
   enum class Kind : uint8_t { text, whole, boolean };
   uint32_t field;
@@ -68,7 +68,7 @@ class SpanMaker {
                     uint32_t version);
   bool set_known(otlp::Attributes& attributes, const ProtobufReader& reader,
                  std::span<const Attribute> known);
-  // Fields that all spans have, if not under the same numbers.
+  // These set the fields that all span types have, though under different field numbers.
   void set_times(otlp::Span& span, const ProtobufReader& reader, uint32_t first_field);
   void set_ids(otlp::Span& span, const ProtobufReader& reader, uint32_t parent_field);
   void set_error(otlp::Span& span, std::string_view text);
@@ -77,7 +77,7 @@ class SpanMaker {
   void add_enqueue_event(otlp::Span& span, std::string_view event);
   void add_send_span(otlp::Span& span, std::string_view send);
   void add_delete_span(otlp::Span& span, std::string_view deletion);
-  // Sets the name and attributes of a span from the place of the message.
+  // Sets a span's name and attributes from the queue or topic endpoint that held the message.
   void set_source(otlp::Span& span, std::string_view name, bool is_queue,
                   std::string_view operation);
   Result<otlp::Part> finish(const ProtobufReader& reader) {
@@ -360,7 +360,7 @@ Result<otlp::Part> SpanMaker::egress(std::string_view data) {
       if (fields.field() == 8) send = fields.bytes();
       if (fields.field() == 9) deletion = fields.bytes();
     }
-    // The message comes from a newer broker.
+    // Skip events of unknown kinds, which come from newer brokers.
     if (send.data() == nullptr && deletion.data() == nullptr) continue;
     const bool is_send = send.data() != nullptr;
     otlp::Span& span = is_send ? add_span(SpanKind::producer, "send", "publish")
@@ -410,7 +410,7 @@ Result<otlp::Part> broker_spans(std::string_view topic, std::string_view data) {
     return fail(fmt::format("unknown topic \"{}\"", topic), ErrorKind::invalid);
   }
   if (data.empty()) return fail("no binary attachment", ErrorKind::invalid);
-  // More levels may follow the version.
+  // The topic may have further segments after the version.
   const auto is = [&](std::string_view name) {
     const std::string_view rest = topic.substr(prefix.size());
     return rest.starts_with(name) && (rest.size() == name.size() || rest[name.size()] == '/');

@@ -60,7 +60,7 @@ uint64_t time_of_number(double time) {
   return static_cast<uint64_t>(time * unit_ns);
 }
 
-// "cpu.idle" for "metric_name:cpu.idle"; empty for other fields.
+// Returns "cpu.idle" for the key "metric_name:cpu.idle", and an empty text for other keys.
 std::string_view metric_name_of(std::string_view key) {
   if (!key.starts_with(metric_prefix)) return {};
   const std::string_view name = key.substr(metric_prefix.size());
@@ -127,7 +127,7 @@ bool is_metric(const Event& event) {
   });
 }
 
-// Events of one origin stand together.
+// Groups events that have the same origin.
 template <class Item>
 class Writer {
  public:
@@ -247,7 +247,7 @@ Result<Telemetry> read_events(std::string_view body, const Context& context) {
       continue;
     }
     if (value->as_array().empty()) return refuse(no_data);
-    // A list must be the only value.
+    // A JSON array must be the only top-level value of the body.
     if (count > 0 || !rest.empty()) return refuse(invalid_format);
     for (const AnyValue& element : value->as_array()) TRY(add(element));
   }

@@ -15,7 +15,7 @@ namespace alloy::otelcol::receiver_splunkhec {
 // Information that applies to all events of a request.
 struct Context {
   const AttributeNames* names = nullptr;
-  std::string_view access_token;  // If empty, no attribute is added for it.
+  std::string_view access_token;  // If empty, events get no token attribute.
   bool takes_logs = true;
   bool takes_metrics = true;
 };

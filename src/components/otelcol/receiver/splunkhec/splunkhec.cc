@@ -85,7 +85,7 @@ class EventService final : public HttpService {
       const bool has_items = part.items > 0;
       const auto refusal = co_await forwarder_->take_converted(
           signal, std::move(part), admitted->client, "http", request.stop, admit);
-      // A full queue would now make the client repeat what has been taken.
+      // A refusal by a full queue would now make the client resend signals already accepted.
       if (!refusal && has_items && forwarder_->has(signal)) admit = Admit::beyond_size;
       if (refusal && !refusal->is_permanent)
         co_return hec_answer(500, R"("Internal Server Error")");

@@ -178,7 +178,7 @@ std::optional<LogServerOptions> Arguments::tcp_options() const {
   if (!tcp) return std::nullopt;
   const int64_t size =
       tcp->max_log_size.bytes > 0 ? tcp->max_log_size.bytes : ByteSize::mib(1).bytes;
-  // The parser refuses counted messages that are longer than `max_octets`, so they come whole.
+  // Octet-counted messages must arrive uncut, so the parser can refuse those over `max_octets`.
   const int64_t bytes = enable_octet_counting ? std::max(size, max_octets) : size;
   const bool is_packet = tcp->one_log_per_packet;
   const bool ends_with_nul = non_transparent_framing_trailer == Trailer::nul;

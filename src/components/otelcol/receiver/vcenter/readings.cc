@@ -9,15 +9,15 @@ namespace {
 
 using otlp::AnyValue;
 
-constexpr double packets_interval = 20;  // The seconds that packet counters sum up.
+constexpr double packets_interval = 20;  // The seconds covered by each packet count.
 
 AnyValue label(const char* text) { return AnyValue::text(text); }
 
 // This decides how the value of a counter becomes that of a metric.
 enum class Scale : uint8_t {
   whole,       // The value is used unchanged.
-  per_second,  // A total that is divided by its interval.
-  per_20,      // A total that is divided by twenty seconds.
+  per_second,  // The value is divided by its interval's seconds.
+  per_20,      // A total that is divided by the sample interval of 20 seconds.
   share,       // Milliseconds of the interval as a percentage.
 };
 
@@ -25,7 +25,7 @@ struct CounterMetric {
   const char* counter;
   Metric metric;
   Scale scale = Scale::whole;
-  const char* attribute = nullptr;  // Null if the metric has no such attribute.
+  const char* attribute = nullptr;  // The name of an extra attribute of the metric, or null.
   const char* value = nullptr;
   bool has_instance = true;
 };
@@ -324,7 +324,7 @@ void Reader::read_cluster(const ManagedObject& cluster) {
   out_.add("vcenter.cluster.host.count", cluster.number("summary.numHosts") - working,
            {{"effective", AnyValue::boolean(false)}});
   out_.add("vcenter.cluster.host.count", working, {{"effective", AnyValue::boolean(true)}});
-  // A cluster has one entity of its own.
+  // The cluster's own vSAN samples are those whose instance is the cluster's id.
   for (const auto& [id, samples] : measured_.vsan_clusters) {
     if (samples.front().instance == cluster.reference.id) add_vsan(measured_.vsan_clusters, id, 0);
   }

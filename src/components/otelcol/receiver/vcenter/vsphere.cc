@@ -13,8 +13,8 @@ namespace alloy::otelcol::receiver_vcenter {
 namespace {
 
 constexpr std::string_view session_cookie = "vmware_soap_session";
-// For servers that don't tell their version: what Grafana Alloy sends to all. Without any, a server
-// knows only the calls of the oldest version.
+// The API version for servers that don't report theirs; Grafana Alloy sends it to all. Without a
+// version, a server only accepts the calls of the oldest one.
 constexpr std::string_view usual_version = "9.1.0.0";
 constexpr int objects_of_answer_max = 1000;
 constexpr int sample_interval = 20;  // The hosts' own interval, in seconds.
@@ -90,12 +90,12 @@ Task<Result<XmlElement>> Vsphere::call(std::string path, std::string action, std
   co_return content.children.front();
 }
 
-// The manager that a call is for.
+// Returns the SOAP element `_this`, which names the managed object that a call is for.
 std::string Vsphere::self(std::string_view type, std::string_view member) const {
   return fmt::format(R"(<_this type="{}">{}</_this>)", type, escape_xml(services_[member].text));
 }
 
-// Takes the version that the server names as its own.
+// Adopts the API version that the server announces.
 Task<Result<>> Vsphere::choose_version(StopToken stop) {
   version_ = usual_version;
   net::Request request{.url = origin_ + "/sdk/vimServiceVersions.xml", .timeout = 5min};
@@ -190,7 +190,7 @@ Task<Result<std::vector<ManagedObject>>> Vsphere::objects(const Wanted* wanted, 
                          with_tag("token", escape_xml(token)) + "</ContinueRetrievePropertiesEx>",
                      stop);
   }
-  // A session has room for few views.
+  // The view is destroyed, since a vSphere session may only have a few.
   (void)co_await vim(fmt::format(R"(<DestroyView xmlns="urn:vim25">{}</DestroyView>)",
                                  reference_tag("_this", view)),
                      std::move(stop));

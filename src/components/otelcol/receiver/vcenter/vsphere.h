@@ -27,13 +27,13 @@ struct ManagedObject {
   std::map<std::string, std::string, std::less<>> properties;
 
   std::string text(std::string_view path) const;
-  int64_t number(std::string_view path) const;  // Returns 0 if there is none.
+  int64_t number(std::string_view path) const;  // Returns 0 for a missing property.
 };
 
 // The measurements of one object, by the name of the counter ("net.usage.average").
 struct Sample {
   std::string counter;
-  std::string instance;  // Distinguishes several devices.
+  std::string instance;  // Tells the object's devices apart.
   uint64_t time = 0;     // The time in Unix nanoseconds.
   int64_t interval = 0;  // The interval in seconds.
   int64_t value = 0;
@@ -64,7 +64,7 @@ class Vsphere {
 
  private:
   Vsphere(std::unique_ptr<net::HttpClient> client, const Arguments& arguments);
-  // The content of the answer's body. `action` names the interface and its version.
+  // Makes a SOAP call and returns the response's body. `action` names the API and its version.
   Task<Result<XmlElement>> call(std::string path, std::string action, std::string body,
                                 StopToken stop);
   Task<Result<XmlElement>> vim(std::string body, StopToken stop) {
@@ -79,7 +79,7 @@ class Vsphere {
   const std::string origin_;
   std::string version_;
   std::string cookie_;
-  XmlElement services_;  // The addresses of the managers.
+  XmlElement services_;  // References to vSphere's manager objects.
   std::map<std::string, std::string, std::less<>> counter_ids_;
   std::map<std::string, std::string, std::less<>> counter_names_;
 };

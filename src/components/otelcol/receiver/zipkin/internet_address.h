@@ -20,7 +20,7 @@ inline std::string_view keep_address(Scratch& scratch, std::string_view bytes) {
   ::inet_ntop(bytes.size() == 4 ? AF_INET : AF_INET6, bytes.data(), text, sizeof text);
   const std::string_view written(text);
   if (bytes.size() == 4 || !written.contains('.')) return scratch.keep(written);
-  // The C library writes the end of "::a00:1" with dots.
+  // inet_ntop() writes an address such as "::a00:1" as "::10.0.0.1", so it is formatted here.
   const auto group = [&](size_t at) {
     return static_cast<uint8_t>(bytes[at]) << 8 | static_cast<uint8_t>(bytes[at + 1]);
   };

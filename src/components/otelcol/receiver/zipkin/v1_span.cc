@@ -24,7 +24,7 @@ std::optional<uint32_t> kind_of_annotation(std::string_view value) {
   return std::nullopt;
 }
 
-// Reads kind, events and the outermost times; returns where the span was.
+// Reads kind, events and first and last time from the annotations; returns the span's host.
 Endpoint read_annotations(const V1Span& from, Scratch& scratch, otlp::Span& span) {
   std::optional<uint32_t> kind;
   std::optional<int64_t> first;

@@ -21,7 +21,7 @@ struct V1Annotation {
 struct BinaryAnnotation {
   std::string_view key;
   otlp::AnyValue value;
-  std::string_view text;  // The value as it came.
+  std::string_view text;  // The annotation's value as it was received.
   Endpoint host;
 };
 
@@ -51,7 +51,8 @@ class V1Writer {
 
   const uint64_t now_ns_;
   Builder builder_;
-  std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;  // The key is the endpoint.
+  // The scopes by Zipkin endpoint.
+  std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;
 };
 
 }  // namespace alloy::otelcol::receiver_zipkin

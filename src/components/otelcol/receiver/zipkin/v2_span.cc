@@ -47,7 +47,7 @@ void set_v2_status(otlp::List<Tag>& tags, otlp::Span& span) {
     if (code == "Error" || code == "STATUS_CODE_ERROR") status.code = 2;
     status.message = take(tags, "otel.status_description");
   }
-  // The tag is there for errors only; a value that explains one stays.
+  // The tag "error" marks a failed span. It is removed unless its value describes the error.
   tags.erase_if([&](const Tag& tag) {
     if (tag.key != "error") return false;
     span.status.edit().code = 2;
@@ -55,7 +55,7 @@ void set_v2_status(otlp::List<Tag>& tags, otlp::Span& span) {
   });
 }
 
-// Attributes as the exporter wrote them: a JSON object, then how many were dropped.
+// Reads attributes as the Zipkin exporter writes them: a JSON object and a dropped count.
 Result<> read_attributes(std::string_view json, std::string_view dropped, Scratch& scratch,
                          Attributes& attributes, uint32_t& dropped_count) {
   const auto object = parse_json(json, scratch);

@@ -55,12 +55,12 @@ class V2Writer {
 
  private:
   using Builder = TelemetryBuilder<otlp::Span>;
-  // Removes the tags that are not the span's own.
+  // Returns the span's resource and scope, and removes the tags that describe those.
   Builder::ScopeItems& scope_of(std::string_view service, otlp::List<Tag>& tags);
 
   const TagTypes tag_types_;
   Builder builder_;
-  // The key is the attributes.
+  // Resources and scopes are keyed by their attributes.
   std::map<std::string, Builder::ResourceItems*, std::less<>> resources_;
   std::map<std::string, Builder::ScopeItems*, std::less<>> scopes_;
   std::string key_;

@@ -58,7 +58,7 @@ struct ClientKeepaliveArguments {
   bool operator==(const ClientKeepaliveArguments&) const = default;
 };
 
-// All settings except the destination.
+// All settings of a gRPC client except its destination.
 struct GrpcClientSettings {
   CompressionName compression;
   std::optional<TlsClientArguments> tls;

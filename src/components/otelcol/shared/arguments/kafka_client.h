@@ -12,7 +12,7 @@
 
 namespace alloy::otelcol {
 
-// Borrowed from a component's arguments.
+// The Kafka client's settings, as references into a component's arguments.
 struct KafkaClientArguments {
   const std::vector<std::string>& brokers;
   const std::string& protocol_version;
@@ -24,7 +24,7 @@ struct KafkaClientArguments {
 };
 
 struct KafkaTokenSource {
-  AuthHandlerPointer handler;  // Null for a Kafka cluster of AWS.
+  AuthHandlerPointer handler;  // Null if the token comes from AWS instead.
   std::string aws_region;
 
   // A handler doesn't say when its token expires, but caches it, so it is asked often.

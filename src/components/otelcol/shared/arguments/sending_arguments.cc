@@ -30,7 +30,7 @@ Result<> SendingQueueArguments::validate() const {
     return fail("`num_consumers` must be positive", ErrorKind::invalid);
   if (queue_size <= 0) return fail("queue_size must be greater than zero", ErrorKind::invalid);
   if (!sizer_by_name(sizer)) return fail("invalid sizer: " + sizer, ErrorKind::invalid);
-  // Otherwise no batch would ever be full.
+  // With a larger `min_size`, no batch would ever be full.
   if (batch && batch->sizer == sizer && batch->min_size > queue_size) {
     return fail("`min_size` must be less than or equal to `queue_size`", ErrorKind::invalid);
   }

@@ -11,7 +11,7 @@
 
 namespace alloy::otelcol {
 
-// The unit of sizes.
+// The unit in which queue and batch sizes are measured.
 enum class Sizer : uint8_t { requests, items, bytes };
 // Returns nothing for an unknown name.
 std::optional<Sizer> sizer_by_name(std::string_view name);

@@ -14,7 +14,7 @@
 
 namespace alloy::otelcol {
 
-// Without a value, everybody is let in. A null handler refuses everybody.
+// A server's authenticator. If unset, all clients are let in; a null handler refuses all.
 using ServerAuth = std::optional<AuthHandlerPointer>;
 
 struct ServerKeepaliveParameters {

@@ -74,7 +74,7 @@ void BatchFile::keep_from_power_loss() {
     is_safe_ = sync(batch_, true) && is_safe_;
 }
 
-// Moves to a larger file. Should the process die before the first one is gone, both are sent.
+// Moves the batch to a larger file. After a crash before the old one is deleted, both are sent.
 bool BatchFile::grow(size_t capacity) {
   queue::OpenBatch larger(options_of(number_ ^ 1, capacity));
   std::ranges::copy(batch_.bytes().first(offset() + size_), larger.bytes().begin());
@@ -117,8 +117,8 @@ std::shared_ptr<BatchFile> BatchFiles::take(size_t bytes) {
     file = std::move(spare_.back());
     spare_.pop_back();
   }
-  // Requests may still have files of an earlier component with this folder. A file that grows needs
-  // two numbers.
+  // File numbers are unique in the process, as an earlier component's files may still be in use
+  // here. Each file gets two, the second for when it grows.
   static std::atomic<size_t> next_number = 0;
   if (!file) file = std::make_unique<BatchFile>(place_, next_number.fetch_add(2), bytes);
   return {file.release(), [self = shared_from_this()](BatchFile* given) { self->put_back(given); }};

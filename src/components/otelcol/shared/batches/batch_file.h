@@ -30,10 +30,10 @@ class BatchFile {
   void start(std::string_view client, size_t bytes, Safety safety);
   // Adds a message. False if the disk has no room for it; never for the first one.
   bool add(std::string_view encoded, size_t items);
-  // Tells whether all that was added is as safe as it should be. On a full disk, it is in memory.
+  // Tells whether all added data is as durable as requested. On a full disk, it is only in memory.
   bool is_safe() const { return is_safe_; }
   Safety safety() const { return safety_; }
-  // Raises the safety of this batch.
+  // Makes this batch survive a power loss too.
   void keep_from_power_loss();
   // Returns all added messages as one message, valid until the next add() or start().
   std::string_view bytes() const { return {telemetry_, size_}; }
@@ -74,8 +74,8 @@ class BatchFiles : public std::enable_shared_from_this<BatchFiles> {
   BatchFiles(const BatchFiles&) = delete;
   BatchFiles& operator=(const BatchFiles&) = delete;
 
-  // Returns a file to start, which comes back by itself. Unless it is settled by then, it stays on
-  // the disk for the next process.
+  // Returns a file for a new batch, which goes back to the pool when it is released. If its batch
+  // isn't finished by then, the file stays on disk for the next process.
   std::shared_ptr<BatchFile> take(size_t bytes);
   // Removes the files that nobody uses.
   void release();
@@ -88,13 +88,13 @@ class BatchFiles : public std::enable_shared_from_this<BatchFiles> {
   std::vector<std::unique_ptr<BatchFile>> spare_ GUARDED_BY(mutex_);
 };
 
-// Returns what makes records of the batches that an earlier process has left open.
+// Returns the function that turns batches left open by an earlier process into queue records.
 queue::FinishBatch finish_batch_file(otlp::Signal signal);
 
-// Returns an empty string that keeps the file alive, as the form in which batches own memory.
+// Returns an empty string that keeps the file alive, since batches own memory through a string.
 std::shared_ptr<std::string> memory_of(std::shared_ptr<BatchFile> file);
-// Tells whether the memory that comes with a batch is that of its bytes, so that others may share
-// it. Components in between may have put bytes of their own in the place of the source's.
+// Tells whether a batch's bytes lie in the memory that it carries, so that they can be shared. An
+// earlier component may have replaced the source's bytes with its own.
 bool has_own_memory(const otlp::Batch& batch);
 
 }  // namespace alloy::otelcol

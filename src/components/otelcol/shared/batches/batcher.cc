@@ -27,8 +27,8 @@ class KeptBatch final : public outgoing::KeptDelivery {
   std::shared_ptr<BatchFile> file_;
 };
 
-// A batch is closed before it would exceed this, whatever the settings say. Each output of each
-// pipeline may have one under way at any time, in several copies, so many have to fit the limit.
+// Returns the hard size limit of a batch, whatever the settings say. Every output may hold several
+// copies of a batch at once, so many batches must fit into the memory limit.
 size_t batch_bytes_max(const MemoryBudget* memory) {
   return bytes_of_share(memory, {.parts = 128, .bytes_max = 16 << 20});
 }
@@ -120,7 +120,7 @@ void Batcher::close(OpenBatches::iterator batch) {
   auto kept = std::make_unique<KeptBatch>(closed.file, Delivery::join(std::move(closed.unsafe)));
   queue::Log& log = *options_.log;
   uint64_t sequence = 0;
-  // The files don't keep their order through a loss of power, and the log does.
+  // Batch files don't keep their order through a power loss, whereas the queue's log does.
   if (file.is_safe() && file.safety() == BatchFile::Safety::from_kill &&
       log.can_share(rules_.unwritten_max)) {
     sequence = log.share({.header = {.info = info},

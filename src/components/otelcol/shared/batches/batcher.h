@@ -28,7 +28,7 @@ class Batcher {
     Clock& clock;
     // Gets each batch when it has become a record, with the deliveries that wait for its result.
     std::function<void(uint64_t sequence, const otlp::Batch& batch)> closed;
-    const MemoryBudget* memory = nullptr;  // May be null.
+    const MemoryBudget* memory = nullptr;  // Null if there is no memory budget.
   };
   struct Rules {
     QueueBatchArguments batch;
@@ -40,7 +40,7 @@ class Batcher {
       : options_(std::move(options)), files_(std::make_shared<BatchFiles>(options_.place)) {}
 
   void set_rules(Rules rules) { rules_ = std::move(rules); }
-  // Tells how long the delivery is kept. The telemetry is usually safe when add() returns.
+  // Says when the input is acknowledged. The telemetry is usually safe when add() returns.
   enum class Waits : unsigned char { until_safe, until_sent };
   void add(const QueueRecord& content, size_t items, const DeliveryPointer& delivery, Waits waits);
   // Closes the batches whose time is over. Returns when the next one is, if any is open.
@@ -52,7 +52,7 @@ class Batcher {
   // Leaves the open batches in their files, and fails the deliveries that wait for them.
   void abandon();
   bool has_open() const { return !open_.empty(); }
-  // Returns what is in the open batches, as if it were in the log.
+  // Returns statistics of the unfinished batches, in the form used for the queue's backlog.
   const queue::ReaderStats& gathered() const { return gathered_; }
   void release_files() { files_->release(); }
 

@@ -13,8 +13,8 @@
 
 namespace alloy::otelcol {
 
-// Takes half of the base out of the budget for a result if the batch can come again in halves. A
-// result is in memory several times before a queue has it, beside what other outputs are sending.
+// Lowers a result's budget by half of its base amount if the batch can be retried in halves. A
+// result is in memory several times until it is queued, beside what other outputs are sending.
 void prefer_halves(otlp::RequestBudget& budget);
 
 // Frees the bytes of a large batch that nobody else needs (see Offer::Terms::spare).

@@ -9,8 +9,8 @@
 
 namespace alloy::otelcol {
 
-// Returns the parts of a request in an order in which equal resources are behind one another: one
-// part if they are so already. What is from one resource stays in order.
+// Reorders a request's parts so that equal resources are adjacent, and returns a single piece if
+// they already are. Each resource's data keeps its order.
 net::Pieces with_resources_together(std::string_view encoded);
 
 }  // namespace alloy::otelcol

@@ -15,7 +15,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// Hosted services take no more than 10 MiB.
+// Hosted services refuse bulk requests above 10 MiB.
 constexpr size_t bulk_bytes_max = 5'000'000;
 
 template <class Item>
@@ -35,7 +35,7 @@ std::vector<BulkDocument> documents_of(std::string_view encoded, const DocumentM
   return documents.take();
 }
 
-// Has the documents of one attempt, and notes their fate where the next attempt finds it.
+// Holds the documents of one attempt, and records their outcomes for the next attempt.
 class BulkAttempt {
  public:
   BulkAttempt(std::vector<BulkDocument> documents, const ExportRequest& request, Logger logger)
@@ -135,8 +135,8 @@ class BulkSender final : public PieceWriter {
     co_return postponed;
   }
 
-  // While the server stores nothing, a denial is about the login or the index. Otherwise it is
-  // about documents with an index of their own, which must not hold up the others.
+  // If the server has stored nothing lately, a denial concerns the login or the default index.
+  // Otherwise it concerns documents with their own index, which must not hold up the others.
   void postpone_if_locked_out(std::vector<BulkResult>& results) {
     if (std::ranges::count(results, BulkResult::Fate::stored, &BulkResult::fate) > 0)
       accepting_until_ = clock_.steady() + 1min;

@@ -18,7 +18,7 @@ struct BulkDocument {
   std::string json;
   std::string id = {};       // If empty, the server chooses the id.
   std::string problem = {};  // Says why there is no document for the item.
-  bool is_item = true;       // A further document of an item doesn't count as one.
+  bool is_item = true;       // False for an item's further documents, which aren't counted.
 
   size_t bytes() const { return index.size() + json.size() + id.size() + problem.size(); }
 };
@@ -31,7 +31,7 @@ struct ItemOrigin {
   std::string_view scope_schema_url;
   WallTime now;
 
-  // Looks at the attributes of the item, then at those of the scope and of the resource.
+  // Looks up an attribute in the item, then in its scope, then in its resource.
   const otlp::AnyValue* find(const otlp::Attributes& of_item, std::string_view key) const;
 };
 
@@ -48,13 +48,14 @@ class DocumentMapping {
 
 struct BulkOptions {
   HttpClientArguments client;
-  std::vector<std::string> other_endpoints = {};  // Used in turn with the client's endpoint.
+  // Requests rotate over these and the client's URL.
+  std::vector<std::string> other_endpoints = {};
   std::string action = "create";
   std::string pipeline = {};
   std::shared_ptr<const DocumentMapping> mapping;
 };
 
-// Fails unless it is the URL of a server.
+// Fails unless `endpoint` is the URL of a server.
 Result<> check_bulk_endpoint(const std::string& endpoint);
 
 Result<BoundedSender> make_bulk_sender(BulkOptions options, const Options& component);

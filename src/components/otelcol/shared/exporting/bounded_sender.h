@@ -11,11 +11,11 @@ namespace alloy::otelcol {
 
 class BoundedSender {
  public:
-  // The backend has a format of its own.
+  // Makes a sender for a backend that has its own format instead of OTLP.
   static BoundedSender writing(std::shared_ptr<PieceWriter> writer) {
     return {std::move(writer), nullptr};
   }
-  // The backend takes OTLP, in which nothing of a request is repeated.
+  // For OTLP backends, whose output is no larger than the request and so needs no budget.
   static BoundedSender passing_otlp(std::shared_ptr<RequestSender> sender) {
     return {nullptr, std::move(sender)};
   }

@@ -7,7 +7,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// No cut helps against a resource that is too large by itself, so all cuts share a budget.
+// Splitting can't shrink a resource that is too large by itself, so a budget limits all splits.
 void add_cuts(otlp::Signal signal, otlp::Part whole, size_t bytes_max, otlp::RequestBudget& budget,
               std::vector<otlp::Part>& parts) {
   const size_t bytes = whole.encoded.size();

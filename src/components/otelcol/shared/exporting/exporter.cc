@@ -24,7 +24,7 @@ ExporterInput::ExporterInput(const Options& options, std::string_view type,
       channel_(options.services.find<LiveDebugging>(), id_of_part(options.global_id(), part)),
       metrics_(options.metrics, fmt::format("{}/{}", type, id_of_part(options.id, part))) {
   auto context = outgoing::QueueContext::of(options, executor_, outages_);
-  // What a connector sends is counted by the exporters behind it.
+  // Data sent by a connector is counted by the exporters downstream of it.
   if (options.id.starts_with("otelcol.connector.")) context.cost = nullptr;
   for (size_t i = 0; i < queues_.size(); ++i) {
     const auto signal = static_cast<otlp::Signal>(i);

@@ -34,7 +34,7 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
   const std::shared_ptr<outgoing::Outages>& outages() const { return outages_; }
 
   ExporterMetrics& metrics() { return metrics_; }
-  // announce() and configure() add the component's name to the destination.
+  // announce() and configure() add the component's name to the destination's identity.
   void announce(outgoing::DestinationIdentity next) const;
   void configure(SignalQueue::Settings settings);
   void await_backlog_of(const std::string& processor_id, otlp::Signal signal) {
@@ -52,7 +52,7 @@ class ExporterInput final : public ExportedReceiver<otlp::Batch>,
  private:
   Result<> take(const otlp::Batch& batch) override;
 
-  std::atomic<bool> is_configured_ = false;  // Until then, batches are refused.
+  std::atomic<bool> is_configured_ = false;  // Batches are refused until this is set.
   const std::string id_;
   AnyExecutor executor_;
   std::shared_ptr<outgoing::Outages> outages_;

@@ -20,8 +20,8 @@ class ExporterMetrics final : public SendingObserver {
   // `exporter` is "otlp_grpc/otelcol.exporter.otlp.default"; `server` labels what was sent.
   ExporterMetrics(MetricRegistry& registry, std::string exporter);
 
-  // Telemetry passes several exporters inside a load balancer, but is in its flow counters only
-  // once. The series for sent and lost items survive the removal of a backend.
+  // Telemetry passes several exporters inside a load balancer, but must count only once in its
+  // throughput counters. The series for sent and lost items survive the removal of a backend.
   enum class Role : unsigned char { alone, balancer, backend, removed_backend };
   void set_role(Role role) { role_ = role; }
 

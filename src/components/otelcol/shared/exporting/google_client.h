@@ -13,7 +13,7 @@
 namespace alloy::otelcol {
 
 struct GoogleClientOptions {
-  std::string endpoint;    // For example, "pubsub.googleapis.com:443".
+  std::string endpoint;    // The API's address, such as "pubsub.googleapis.com:443".
   bool is_plain = false;   // Emulators need calls without TLS and credentials.
   std::string user_agent;  // "{{version}}" is replaced by this program's version.
   std::string scope = "https://www.googleapis.com/auth/cloud-platform";

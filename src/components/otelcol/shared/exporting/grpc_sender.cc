@@ -29,7 +29,7 @@ class PlainFallback {
   explicit PlainFallback(std::shared_ptr<net::grpc::Client> client)
       : client_(std::move(client)), state_(client_ ? State::undecided : State::tls) {}
 
-  // Returns null unless plain text has been chosen.
+  // Returns the client without TLS, or null unless the sender has fallen back to it.
   net::grpc::Client* client() const { return state_ == State::plain ? client_.get() : nullptr; }
   bool is_undecided() const { return state_ == State::undecided; }
   // Takes the result of a call with TLS. Returns true if it has to be repeated in plain text.

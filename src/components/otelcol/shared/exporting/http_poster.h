@@ -58,7 +58,7 @@ class HttpPoster {
     net::Pieces body;
     std::string content_type;
     const otlp::ClientContext* client = nullptr;  // The data's sender; null if unknown.
-    size_t further_receipt_bytes = 0;             // See net::Request::expect_receipt().
+    size_t further_receipt_bytes = 0;             // Extra room for a response that lists each item.
   };
   Task<Result<net::Response>> send(Post post, StopToken stop);
   otlp::ClientKeys client_keys() const { return otlp::client_keys_of(arguments_.auth); }

@@ -25,7 +25,7 @@ Refusal refusal_of(const net::grpc::Status& status);
 
 // Returns the refusal for an HTTP response with an error status.
 Refusal refusal_of(const net::Response& response, std::string_view url, WallTime now);
-// Returns the code that OTLP has for a status of HTTP.
+// Returns the gRPC status code that OTLP maps an HTTP status to.
 StatusCode code_of_status(int status);
 
 }  // namespace alloy::otelcol

@@ -30,7 +30,7 @@ struct OutputLimits {
   size_t piece_bytes = piece_bytes_max;        // Limits the output that is sent at once.
   size_t resource_bytes = resource_bytes_max;  // Limits all pieces of one resource.
   size_t request_bytes = request_bytes_max;    // Limits all pieces of one request.
-  size_t point_bytes = point_bytes_max;        // Limits one point's lines on a served page.
+  size_t point_bytes = point_bytes_max;        // Limits one data point's text on a metrics page.
   size_t page_bytes = page_bytes_max;
   // The size to which a batch may grow in an exporter that passes it on in memory.
   size_t converted_bytes = otlp::RequestBudget::bytes_base;

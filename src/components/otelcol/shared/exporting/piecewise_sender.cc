@@ -107,7 +107,7 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(ExportRequest piece, Cutti
   // A memory limit makes pieces smaller, but one piece per consumer would still exceed it.
   const bool is_limited = limits_.piece_bytes < OutputLimits::piece_bytes_max;
   const size_t under_way_max = is_limited ? limits_.piece_bytes / 2 : 2 * limits_.piece_bytes;
-  // Under a memory limit, a piece that is still being written also makes the others wait.
+  // Under a memory limit, a piece that is still being encoded already counts as in flight.
   const size_t claimed = is_limited ? limits_.piece_bytes : 0;
   for (size_t seen = bytes_under_way_;; seen = bytes_under_way_) {
     if (stop.stop_requested()) co_return Written{cancelled()};
@@ -121,7 +121,7 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(ExportRequest piece, Cutti
     return std::shared_ptr<void>(nullptr, [this, bytes](void*) { bytes_under_way_ -= bytes; });
   };
   const auto writing = share_of(claimed);
-  // The backend would get something twice if a piece were cut after it has got parts of it.
+  // A partly sent piece must not be cut differently, or the backend would get some data twice.
   const bool has_begun = *piece.parts_sent > 0 || !piece.left_out->done_parts.empty();
   const size_t bytes_max = piece.items <= 1 ? bytes_for_item(limits_, piece.encoded.size())
                            : has_begun      ? limits_.piece_bytes

@@ -21,10 +21,10 @@ class PieceWriter {
   // if the budget is exceeded, and a ceiling of memory may end this by an exception. So writing
   // alone must change nothing. It is called side by side.
   virtual Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) = 0;
-  // Looks up what write() needs from elsewhere. It comes first in each attempt.
+  // Fetches data that write() depends on. It is called first in each attempt.
   virtual Sending prepare(StopToken /*stop*/) { co_return std::nullopt; }
   // Tells whether write() reads the resource and the scope again for each item. That takes time
-  // even if little of them is written, so a piece costs at least so much.
+  // even if little is written, so it counts as the minimum cost of a piece.
   virtual bool repeats_resources(otlp::Signal /*signal*/) const { return true; }
   virtual otlp::ClientKeys client_keys() const { return {}; }
 

@@ -21,7 +21,8 @@ std::string queue_record_head(const QueueRecord& content) {
   return head;
 }
 
-// If the telemetry is shared, the payload is only the head, and its last field is cut off.
+// If the telemetry is in `record.shared`, the payload has only the header, without its last field's
+// data.
 QueueRecord decode_queue_record(const queue::Record& record) {
   QueueRecord content{.client = {}, .encoded = record.shared};
   for (ProtobufReader fields(record.payload); fields.next();) {

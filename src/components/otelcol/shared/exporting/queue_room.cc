@@ -12,7 +12,7 @@ namespace {
 
 // While the disk refuses writes, this many bytes are kept in memory. Further data is refused.
 constexpr uint64_t queue_memory_bytes_max = uint64_t{32} << 20;
-// The rest of a record is for the sender's identity.
+// A record keeps 4 MiB free for the identity of the telemetry's sender.
 constexpr size_t telemetry_bytes_max = queue::record_payload_bytes_max - (size_t{4} << 20);
 
 }  // namespace

@@ -21,7 +21,7 @@ Result<> check_record_sizes(const otlp::Batch& batch, const MemoryBudget* memory
 
 // Returns the statistics with the number of requests in place of the number of records.
 queue::ReaderStats in_requests(queue::ReaderStats waiting);
-// Returns the size of what waits, in the unit of `queue_size`.
+// Returns the size of the queued data, in the unit of `queue_size`.
 uint64_t queue_size_of(const SendingQueueArguments& queue, const queue::ReaderStats& waiting);
 
 // These checks fail with kind `full` and name the limit. An empty queue takes any request.

@@ -30,7 +30,7 @@ Result<uint64_t> move_if_direct(queue::FileSystem& files, QueueStore& batch, con
     std::vector<queue::Withheld> withheld = log->withheld_by(key);
     for (const queue::Withheld& each : withheld)
       if (each.destination == own) log->pass_over(key, each.until);
-    // This alias matches no mark. An exporter only adds aliases to a log that has some.
+    // This dummy alias matches no record. An exporter only adds aliases to a log that has some.
     withheld.push_back({own ^ (uint64_t{1} << 63), log->end()});
     log->withhold(key, std::move(withheld));
     for (const std::string& other : log->reader_keys())

@@ -6,8 +6,8 @@
 
 namespace alloy::otelcol {
 
-// Notes whether a reader's output is the exporter itself. The reader's name doesn't tell, and no
-// backlog may skip a processor in between, which might filter or redact it.
+// Records whether a queue's reader feeds the exporter directly, which its name doesn't tell. A
+// backlog must never skip a processor in between, which might filter or redact it.
 void note_if_direct(queue::FileSystem& files, const queue::Log& log, const std::string& key,
                     std::string_view output_name);
 

@@ -23,11 +23,11 @@ class PieceWriter;
 struct LeftOut {
   size_t items = 0;
   Refusal why;             // Why the last items were left out.
-  size_t taken_items = 0;  // Items that the backend has, even if it never gets the rest.
+  size_t taken_items = 0;  // Items that the backend has accepted, even if the rest fails.
   bool has_refused_parts = false;
   bool has_taken_parts = false;
   bool was_not_sent = false;  // No item remained to be sent.
-  bool is_dead_end = false;   // See outgoing::Answer.
+  bool is_dead_end = false;   // Accepted, but only by full queues whose backends are down.
   // The finished parts, for backends that answer for all parts at once. Senders for other backends
   // count finished parts in `parts_sent`.
   std::vector<bool> done_parts;
@@ -55,16 +55,16 @@ struct ExportRequest {
   size_t items = 0;
   const otlp::ClientContext* client = nullptr;  // Null if the client is unknown.
   std::shared_ptr<std::string> memory;          // Owns `encoded`, for senders that keep it.
-  // For senders that cut a request into several: how many of these the backend is done with. It is
-  // kept from one attempt to the next, so that nothing is sent twice. Null: there is one attempt.
+  // If a sender splits a request, this counts the parts that the backend has finished. It is kept
+  // between attempts, so that nothing is sent twice. Null if there is only one attempt.
   size_t* parts_sent = nullptr;
-  LeftOut* left_out = nullptr;            // Also kept between attempts.
+  LeftOut* left_out = nullptr;            // The refused parts, kept between attempts.
   std::shared_ptr<void>* kept = nullptr;  // Other state that a sender keeps between attempts.
   // The writer that has made the parts which `parts_sent` counts; see PieceWriter::first_writer().
   PieceWriter* first_writer = nullptr;
-  // A sender that passes requests on in order calls this, if it is set, when the next may follow.
+  // If set, a sender that forwards requests in order calls this when the next request may start.
   std::function<void()> taken = nullptr;
-  Admit admit = Admit::within_size;  // A forwarding sender gives this to the next queues.
+  Admit admit = Admit::within_size;  // Passed to later queues when forwarding.
 
   // Returns the request as a batch marked as stored, for senders that pass it on to components.
   otlp::Batch as_stored_batch() const {

@@ -26,7 +26,7 @@ bool is_server_error(StatusCode code) {
   return code == StatusCode::unknown || code == StatusCode::internal;
 }
 
-// Decides whether the source of a record should hear the refusal as a final one.
+// Decides whether the refusal is reported as permanent to the sender that waits for it.
 void judge_for(Waiter waiter, Refusal& refusal) {
   if (waiter == Waiter::client)
     refusal.is_permanent |= is_about_tenant(refusal.code) || is_server_error(refusal.code);
@@ -95,7 +95,7 @@ void for_each_field(std::string_view message, uint32_t field, const auto& take) 
 
 }  // namespace
 
-// What the attempts for one request have achieved; see ExportRequest.
+// The progress made by all attempts to send one request; see ExportRequest.
 struct RequestTransport::Progress {
   size_t parts_sent = 0;
   LeftOut left_out;
@@ -129,7 +129,7 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   const Waiter waiter = options_.results.waiter_of(*attempt.record);
   if (!*attempt.progress) *attempt.progress = std::make_shared<Progress>();
   Progress& progress = *static_cast<Progress*>(attempt.progress->get());
-  // A sender with new arguments begins anew, unless the backend would get something twice.
+  // If the exporter's arguments have changed, the request restarts, unless parts were delivered.
   if (progress.sender.lock() != options_.sender && !progress.has_finished_parts()) progress = {};
   progress.sender = options_.sender;
   const auto client =
@@ -166,7 +166,7 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   if (stop.stop_requested()) co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
   judge_for(waiter, *refusal);
   if (waiter == Waiter::failover && !refusal->is_permanent) {
-    // The source decides about further attempts and answers for the health, so the request ends.
+    // The failover connector handles retries and the health, so the request ends here.
     options_.results.refused(*attempt.record, *refusal);
     co_return outgoing::Answer{.verdict = Verdict::stopped, .error = {}};
   }
@@ -178,7 +178,7 @@ outgoing::RetryPolicy RequestTransport::policy_for(const queue::Record& record) 
   outgoing::RetryPolicy policy = *this;
   policy.has_waiting_client =
       record.log == nullptr || options_.results.waiter_of(record) != Waiter::nobody;
-  // This record was stored so that other outputs could go on. Its source would have kept trying.
+  // The record was only stored so that other outputs could go on, so retry as its source would.
   if (options_.has_waiting_sources && !policy.has_waiting_client) policy.attempts_max = 0;
   return policy;
 }
@@ -250,7 +250,7 @@ void RequestTransport::on_refused(const queue::Record& record, const outgoing::A
     refusal = {.code = StatusCode::invalid_argument, .message = answer.error, .is_permanent = true};
   refusal.is_too_large = false;  // Halving the batch again upstream wouldn't help.
   if (options_.results.refused(record, refusal)) return;
-  // Backends that get a request in parts may have some of them.
+  // A backend that gets a request in parts may have accepted some of its items.
   const size_t items = record.header.info.counts[record_items_count];
   const size_t taken = std::min(progress.left_out.taken_items, items - std::min<size_t>(items, 1));
   if (taken > 0) options_.observer.sent(options_.signal, taken);

@@ -13,7 +13,7 @@ namespace alloy::otelcol {
 // Says who waits for the backend's answer to a record.
 enum class Waiter : unsigned char {
   nobody,
-  client,  // A client decides for itself what to do about a refusal.
+  client,  // A client waits, and handles a refusal itself.
   queue,   // An upstream queue has the record on disk, and retries unless the data is refused.
   // A failover connector also has the record on disk, but it has other backends, so there is only
   // one attempt (Admit::unstored).
@@ -27,10 +27,10 @@ class RecordResults {
   // Is called before each attempt, and may cancel it by asking the sender to stop. Returns false
   // while a configuration load that has changed the destinations may still be under way.
   virtual bool follow_destinations() = 0;
-  // Returns the outgoing::number_of() of all present destinations.
+  // Returns the numeric ids (outgoing::number_of()) of all current destinations.
   virtual std::vector<uint64_t> destination_numbers() const = 0;
   virtual Waiter waiter_of(const queue::Record& record) const = 0;
-  // The record, or a part of it, is given up. Returns true if its source has it and tries again.
+  // Reports that all or part of a record is given up. Returns true if its source will retry.
   virtual bool refused(const queue::Record& record, const Refusal& refusal) = 0;
   virtual void settled(const queue::Record& record) = 0;
   // The queue has lost some records.
@@ -46,10 +46,10 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     RecordResults& results;
     Logger logger;
     bool is_exporter = true;  // If false, the next component gets all records in order.
-    // The user wants sources to wait for the backend, so the limits of retries are meant for them.
+    // Sources wait for the backend's response, so the limits on retries apply to their requests.
     bool has_waiting_sources = false;
     bool withholds = false;  // The next components learn which destinations must not get a record.
-    uint64_t destination = 0;  // This is the outgoing::number_of() of an exporter.
+    uint64_t destination = 0;  // The exporter's id, from outgoing::number_of().
   };
   explicit RequestTransport(Options options);
 
@@ -68,7 +68,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
   std::vector<queue::Record> halve(const queue::Record& record,
                                    const std::shared_ptr<void>& progress) const override;
   void on_attempt(const queue::Record&, int, double) override {}
-  void on_sent(const queue::Record&) override {}  // send() knows what the backend has left out.
+  void on_sent(const queue::Record&) override {}  // send() handles partial successes.
   void on_refused(const queue::Record& record, const outgoing::Answer& answer) override;
   void on_retry(const queue::Record&) override {}
   void on_dropped(queue::DropReason reason, const queue::Counts& counts) override;
@@ -79,7 +79,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
   outgoing::SendObserver& listener_ = *this;
 };
 
-// Returns the name under which a sender knows the client from otlp::encode_client().
+// Returns the tenant name under which a Sender knows a client from otlp::encode_client().
 std::string tenant_of(std::string_view client);
 
 }  // namespace alloy::otelcol

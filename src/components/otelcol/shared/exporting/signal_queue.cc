@@ -75,7 +75,7 @@ SignalQueue::SignalQueue(Options options)
   show_size();
 }
 
-// Only a queue that never ran has something left. Its observer's metrics may be gone by now.
+// Only a queue that never ran has data left to abandon. Its observer's metrics may be gone by now.
 SignalQueue::~SignalQueue() {
   queue_.release_folder();
   {
@@ -117,7 +117,7 @@ void SignalQueue::configure(Settings settings) {
   const auto outputs = outputs_of(settings);
   const bool has_new_destination = settings.destination != settings_.destination;
   if (has_new_destination && context_.stored != nullptr) context_.stored->note_new_destinations();
-  // An open batch is for the former destination of an exporter, and is lost without any output.
+  // Close unfinished batches: they belong to the former destination, or would lack an output.
   if (batcher_ &&
       (settings.queue.batch != settings_.queue.batch || has_new_destination || outputs.empty()))
     batcher_->close_all();
@@ -200,7 +200,7 @@ void SignalQueue::settle(outgoing::Settling step) {
   measure();
 }
 
-// An exporter that gives up on its backend would drop what the processor has kept.
+// Only an exporter that queues and retries may inherit a processor's backlog; others would drop it.
 bool SignalQueue::can_inherit() const {
   return settings_.sender && !settings_.destinations && !is_stopping_ && settings_.queue.enabled &&
          !settings_.queue.wait_for_result && settings_.retry.enabled;
@@ -281,8 +281,8 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
         number_of(settings_.destination)});
     static_cast<outgoing::RetryPolicy&>(*transport) = settings_.retry.policy();
     transport->concurrency = queue.concurrency();
-    // Backends refuse a point that is older than the last one of its series. Whoever asks for one
-    // request at a time wants all of them in order.
+    // Backends refuse a point that is older than the last one of its series. A user who sets the
+    // concurrency to 1 wants all requests in order.
     transport->keeps_order = !settings_.sender || options_.signal == otlp::Signal::metrics ||
                              transport->concurrency.max == 1;
     transport->shown_url = settings_.outputs[i].name;
@@ -297,7 +297,7 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
 }
 
 void SignalQueue::open_log() {
-  // The store may choose another log, and then this one takes no more records.
+  // The store may switch to another log on disk; the current log then takes no more records.
   const auto is_new = [log = log_](const auto& outlet) { return !log->has_reader(outlet.key); };
   const bool has_newcomer = log_ && std::ranges::any_of(outlets_, is_new);
   // A new output reads only the open batch from this log, since its own backlog may be newer.
@@ -366,7 +366,7 @@ std::vector<uint64_t> SignalQueue::destination_numbers() const {
   return numbers;
 }
 
-// Updates the metrics. Returns what waits for the output that is furthest ahead.
+// Updates the metrics, and returns the backlog of the output that is furthest ahead.
 queue::ReaderStats SignalQueue::measure() {
   std::optional<queue::ReaderStats> shortest;
   uint64_t items = 0;
@@ -420,7 +420,7 @@ Task<> SignalQueue::close_batches(StopToken stop) {
 void SignalQueue::tidy(bool is_thorough) {
   follow_destinations();
   MutexLock lock(mutex_);
-  // A kill may have left parked data, and a component that is built late sees no end of a load.
+  // A kill may have left data set aside, and a component built late isn't told when a load ends.
   if (!outlets_.empty() && queue_.store()->has_parked() &&
       (context_.stored == nullptr || !context_.stored->is_loading())) {
     lock.unlock();

@@ -29,7 +29,7 @@ class SignalQueue final : private RecordResults {
  public:
   using Destinations = std::function<outgoing::OutputIdentity(otlp::Signal)>;
   struct Output {
-    std::string name;  // Appears in messages. Earlier releases stored the read position under it.
+    std::string name;  // For messages. Earlier releases keyed read positions by it.
     std::shared_ptr<RequestSender> sender;
     Destinations destinations;
   };
@@ -37,10 +37,10 @@ class SignalQueue final : private RecordResults {
     SendingQueueArguments queue;
     RetryArguments retry;
     std::shared_ptr<RequestSender> sender;
-    std::string endpoint = "the backend";  // Appears in messages.
+    std::string endpoint = "the backend";  // The backend's name in messages.
     outgoing::DestinationIdentity destination = {};
-    // These resource attributes choose a place at the backend, such as a topic. Each place is a
-    // tenant with requests of its own, so that one which is denied holds up no other.
+    // These resource attributes choose a destination at the backend, such as a topic. Each one is
+    // treated as a tenant with its own requests, so that a denied one holds up no other.
     std::vector<std::string> place_attributes = {};
     // A sender that passes requests on to other components sets this instead of `destination`.
     Destinations destinations = nullptr;
@@ -73,8 +73,8 @@ class SignalQueue final : private RecordResults {
   void configure(Settings settings);
   bool replaces_tenant(const Settings& settings) const;
   void follow_replacement();
-  // Until the end of the load, only what this batch processor passes on is sent. All other data is
-  // parked, since it may be newer than the backlog that the processor leaves.
+  // Until the reload ends, only data from this batch processor is sent. Other data waits in a
+  // separate log, since it may be newer than the backlog that the processor leaves.
   void await_backlog_of(std::string processor_id);
   otlp::ClientKeys client_keys() const;
   // Returns the queue's destinations. It may only be called if the queue has a sender.
@@ -82,13 +82,13 @@ class SignalQueue final : private RecordResults {
   // Fails with `full` if the queue has no room, and `invalid` if an item is too large for any
   // queue.
   Result<> take(const otlp::Batch& batch);
-  // Takes what a processor has made of data that was acknowledged long ago, whatever the limits
-  // say. `client` is from otlp::encode_client().
+  // Queues a processor's output regardless of the limits, since its input was acknowledged long
+  // ago. `client` is from otlp::encode_client().
   Result<> hold(std::shared_ptr<std::string> encoded, size_t items, std::string_view client);
   // Tells whether a processor should pause because no output takes its data. With a `client`, only
   // that client's data counts, so a tenant that is down holds up no other.
   bool is_backed_up(Admit admit, std::optional<std::string_view> client);
-  // Fails if the queue has its share of the disk, and the input's source can wait.
+  // Fails if the queue has used up its share of the disk and the data's source can wait.
   Result<> check_disk(Delivery& input);
   // Sends until asked to stop, and then what can be sent soon.
   Task<> run(StopToken stop);
@@ -106,7 +106,7 @@ class SignalQueue final : private RecordResults {
     DeliveryPointer delivery;
     Waiter waiter = Waiter::client;
     std::shared_ptr<queue::Log> log;  // Null if the record isn't in a log.
-    size_t uncounted_items = 0;       // Counted as accepted unless the source gets them back.
+    size_t uncounted_items = 0;       // Items to count as accepted unless they are refused.
   };
   struct Gauges;
 
@@ -158,11 +158,11 @@ class SignalQueue final : private RecordResults {
   TaskGroup tasks_;
   Event batch_opened_;
   outgoing::DurableQueue queue_;
-  std::atomic<uint64_t> destinations_version_ = 0;  // See StoredData.
+  std::atomic<uint64_t> destinations_version_ = 0;  // The last seen version of the destinations.
   mutable Mutex mutex_;
   Settings settings_ GUARDED_BY(mutex_);
   std::vector<outgoing::DurableQueue::Outlet> outlets_ GUARDED_BY(mutex_);
-  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);  // The union over all outlets.
+  outgoing::OutputIdentity destinations_ GUARDED_BY(mutex_);  // The destinations of all outputs.
   // The log, its writer and the batcher are null until there is something to store.
   std::shared_ptr<queue::Log> log_ GUARDED_BY(mutex_);
   std::shared_ptr<outgoing::WriteBehind> write_behind_ GUARDED_BY(mutex_);
@@ -179,11 +179,11 @@ class SignalQueue final : private RecordResults {
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
   enum class Replacement : unsigned char { none, announced, allowed };
   Replacement replacement_ GUARDED_BY(mutex_) = Replacement::none;
-  bool has_backlog_ GUARDED_BY(mutex_) = false;    // Never empty since a failed attempt.
-  bool holds_tenants_ GUARDED_BY(mutex_) = false;  // hold() was called with a client.
-  bool has_new_input_ GUARDED_BY(mutex_) = false;  // A client was let in since the last hold().
+  bool has_backlog_ GUARDED_BY(mutex_) = false;    // The queue hasn't drained since a failure.
+  bool holds_tenants_ GUARDED_BY(mutex_) = false;  // hold() was given a client.
+  bool has_new_input_ GUARDED_BY(mutex_) = false;  // A client was admitted since the last hold().
   bool is_stopping_ GUARDED_BY(mutex_) = false;
-  bool has_ended_ GUARDED_BY(mutex_) = false;  // The folder may have another owner by now.
+  bool has_ended_ GUARDED_BY(mutex_) = false;  // If true, another queue may own the folder.
   bool was_used_ GUARDED_BY(mutex_) = false;   // Used since the last call of tidy().
 };
 

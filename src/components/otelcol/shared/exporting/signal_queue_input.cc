@@ -22,7 +22,7 @@ using Source = outgoing::DurableQueue::Source;
 
 // Once blocked requests hold this many bytes, further ones are refused, whatever the settings say.
 constexpr size_t blocked_bytes_max = size_t{64} << 20;
-// A processor that holds data stops making more when so much waits for each of its outputs.
+// A buffering processor stops producing when this much data waits for each of its outputs.
 constexpr uint64_t held_bytes_max = uint64_t{256} << 20;
 // Requests that bypass the queue wait in memory. They may be far larger than what was pushed, and
 // stay when their clients leave.
@@ -48,8 +48,9 @@ Waiter waiter_for(const otlp::Batch& batch) {
                                                                     : Waiter::client;
 }
 
-// Adds a place at the backend (a topic, say) to an encoded client, in a field that decode_client()
-// skips. The default place gets one too, or check_room() would blame its outage on the client.
+// Adds a destination within the backend (a topic, say) to an encoded client, in a field that
+// decode_client() skips. The default is added too, or check_room() would blame the client for its
+// outage.
 std::string with_place(std::string client, const std::vector<std::string>& values) {
   constexpr uint32_t place_field = 3;
   std::string place;
@@ -90,7 +91,7 @@ Result<> SignalQueue::take(const otlp::Batch& batch) {
   follow_destinations();
   const MutexLock lock(mutex_);
   if (has_ended_) return fail(context_.component_id + " has exited", ErrorKind::stopped);
-  // The queue in front has chosen this output just before a load gave it another destination.
+  // An upstream queue chose this output just before a reload changed its destination.
   if (batch.is_stored && settings_.sender && queue_.has_undecided_backlog())
     return fail(context_.component_id + " is changing its destination");
   const bool is_shared = batch.delivery && batch.delivery->is_shared();
@@ -146,7 +147,7 @@ Result<> SignalQueue::admit(const otlp::Batch& batch) {
 Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const bool is_first_in_line = blocked_.empty() || &batch == &blocked_.front().batch;
   const bool is_beyond_size = batch.delivery && batch.delivery->admit() == Admit::beyond_size;
-  // A batch that can wait behind blocked ones does so, since its first part may be among them.
+  // A batch queues behind blocked batches if it can, since its first part may be among them.
   const bool can_wait = settings_.queue.block_on_overflow && !is_from_store(batch) &&
                         blocked_bytes_ + batch.encoded.size() <= blocked_bytes_max;
   if (!is_first_in_line && (!is_beyond_size || can_wait))
@@ -154,7 +155,7 @@ Result<> SignalQueue::check_room(const otlp::Batch& batch) {
   const auto parking = parking_log();
   TRY(check_memory(parking ? *parking : *log_, batch.encoded.size()));
   if (!is_beyond_size && !check_size(settings_.queue, measure(), batch)) {
-    // Tenants that are down mustn't use up the size for the others.
+    // The backlogs of tenants that are down don't count against the size limit for the others.
     queue::ReaderStats of_others;
     if (outlets_.size() == 1)
       of_others = outlets_.front().sender->held_up_beside(tenant_of(client_of(batch)));
@@ -238,7 +239,7 @@ void SignalQueue::add_by_place(const otlp::Batch& batch, const std::string& clie
   }
 }
 
-// Returns the log that parks this thread's data, or null if the data may be sent at once.
+// Returns the log in which this thread's data has to wait, or null if it may be sent at once.
 std::shared_ptr<queue::Log> SignalQueue::parking_log() {
   const bool waits = !leaving_.empty() || queue_.store()->has_parked();
   if (!waits || !can_inherit() || contains(leaving_, PassingProcessor::id())) return nullptr;
@@ -250,8 +251,8 @@ void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share s
   const auto parking = parking_log();
   const auto cut = cut_for_queue(whole, context_.memory);
   if (settings_.queue.batch && !parking) {
-    // Withheld data isn't batched with its sender's other data, and must keep its place in the
-    // order.
+    // Data that is withheld from some destinations is batched separately, so the open batches are
+    // closed first to keep the order.
     const bool is_withheld = otlp::without_withheld(client) != client;
     if (is_withheld) batcher_->close_all();
     const bool had_open = batcher_->has_open();
@@ -287,8 +288,8 @@ void SignalQueue::add(const otlp::Batch& whole, std::string_view client, Share s
   });
 }
 
-// The delivery of the batch waits for the backend's answer. The record can't be settled before the
-// lock is given up.
+// Delays the batch's acknowledgement until the backend answers. The record can't be finished before
+// the lock is released.
 void SignalQueue::note_record(uint64_t sequence, const otlp::Batch& batch) {
   if (batch.delivery) {
     const auto log = sequence < first_unqueued ? log_ : nullptr;

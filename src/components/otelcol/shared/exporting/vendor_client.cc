@@ -27,7 +27,7 @@ Result<net::HttpClientOptions> VendorClientArguments::options(std::string user_a
   return options;
 }
 
-// Earlier releases didn't store the headers' tenant and account, so these are added as owners.
+// Adds the tenant and account from the headers as owners: earlier releases didn't store them.
 void VendorClientArguments::identify(outgoing::DestinationIdentity& destination) const {
   outgoing::DestinationIdentity named;
   for (const auto& [name, value] : headers) named.add_header(name, value.value);
@@ -41,7 +41,7 @@ Refusal refusal_of(const Error& error) { return {.message = error.message()}; }
 std::optional<Refusal> judge_vendor_answer(const Result<net::Response>& response,
                                            std::span<const int> permanent, WallTime now) {
   if (!response) return refusal_of(response.error());
-  // What a login page answers says nothing about the data.
+  // A response from a login page after a redirect doesn't mean that the data has arrived.
   if (const auto arrived = outgoing::check_not_diverted(*response); !arrived)
     return refusal_of(arrived.error());
   if (response->is_success()) return std::nullopt;

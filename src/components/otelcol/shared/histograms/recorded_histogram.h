@@ -22,7 +22,7 @@ class RecordedHistogram {
   void record(const HistogramShape& shape, double value, uint64_t count = 1);
   // Returns the memory of its exponential buckets, of which only the used ones exist.
   size_t exponential_bytes() const;
-  // Returns about what the buckets take in a data point, which also has the empty ones.
+  // Estimates the buckets' size in an OTLP data point, which includes the empty ones.
   size_t point_bytes(const HistogramShape& shape) const;
   // Begins to load what record() changes, for a caller that has many histograms to record in.
   void prefetch(const HistogramShape& shape) const {

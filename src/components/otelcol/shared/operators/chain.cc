@@ -38,7 +38,7 @@ size_t Chain::bytes_base() {
 
 Result<std::unique_ptr<Chain>> Chain::create(const OperatorList& settings,
                                              const OperatorContext& around) {
-  // Each operator calls the next one.
+  // Operators call each other recursively, so their number is limited.
   constexpr size_t operators_max = 5000;
   if (settings.size() > operators_max) return fail("there are more than 5000 operators");
   auto chain = std::make_unique<Chain>();

@@ -201,7 +201,7 @@ class Recombine final : public Transformer {
   void work(Entry& entry, Batch& batch) override {
     const auto holds = (first_ ? first_ : last_)->holds(entry, batch.scratch);
     if (!holds) return handle(holds.error(), entry, batch);
-    // The record goes on as it is, whatever `on_error` says.
+    // A record without the field is still passed on unchanged, whatever `on_error` says.
     if (const AnyValue* text = field_.get(entry, batch.scratch); !text || !text->is(AnyKind::text))
       note_failure("the combine_field is missing or is no text", entry);
     recombiner_->add(entry, *holds, batch);

@@ -60,7 +60,7 @@ ContainerParser::ContainerParser(Settings& settings, const OperatorContext& arou
       path_(path_expression()),
       recombiner_(*this, cri_recombining(settings), around,
                   [this](Entry& entry, Batch& batch) { pass(entry, batch); }) {
-  settings.object("cache");  // Lines come file by file, so the last path is enough.
+  settings.object("cache");  // Ignored: lines come file by file, so one cached path suffices.
   if (!format_.empty() && format_ != "docker" && format_ != "crio" && format_ != "containerd")
     settings.refuse("operator config has an invalid `format` field.");
 }
@@ -90,8 +90,8 @@ Result<> ContainerParser::transform(Entry& entry, Scratch& scratch) {
   return reads_path_ ? read_path(entry, scratch) : Result<>();
 }
 
-// Does the work of parse() and finish() without their temporary attributes. Returns false, and
-// changes nothing, if these would make a difference.
+// A fast path for parse() and finish() that makes no temporary attributes. Returns false, and
+// changes nothing, if those attributes would affect the result.
 bool ContainerParser::read_usual_line(Entry& entry, Scratch& scratch) const {
   if (!has_default_fields() || !entry.body.is(AnyKind::text) || is_docker(entry.body.as_text()))
     return false;

@@ -21,7 +21,7 @@ class ContainerParser final : public Parser {
 
  private:
   struct CriLine;
-  // A path, and the offset and size of each attribute in it.
+  // Holds a log file's path, and the offset and size of each attribute found in it.
   struct MatchedPath {
     std::string text;
     std::array<std::pair<size_t, size_t>, 5> parts;

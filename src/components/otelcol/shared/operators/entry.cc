@@ -43,7 +43,7 @@ void merge(Attributes& into, const AnyValue& map, Scratch& scratch) {
   // A hash table only pays off for many keys.
   constexpr size_t searched_max = 256;
   if (map.as_map().size() <= searched_max) {
-    // The list would otherwise grow in several steps.
+    // Reserving once avoids growing the list several times.
     if (map.as_map().size() > into.size()) into.reserve(scratch, into.size() + map.as_map().size());
     for (const otlp::KeyValue& each : map.as_map()) into.set(scratch, each.key, each.value);
     return;

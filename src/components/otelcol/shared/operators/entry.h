@@ -55,7 +55,7 @@ class Field {
   Result<> set(Entry& entry, const AnyValue& value, Scratch& scratch) const;
   // Removes the field and returns whether it existed.
   bool remove(Entry& entry) const;
-  // Fails if set() would find the value too deep.
+  // Fails if the value would be nested too deeply for set().
   Result<> check_depth(const otlp::AnyValue& value) const;
 
   bool is_body() const { return root_ == Root::body && keys_.empty(); }

@@ -40,8 +40,8 @@ struct Scope {
   Scratch& scratch;
   ExpressionBudget& budget;
   const AnyValue* element = nullptr;  // A predicate's current element, `#`.
-  int64_t index = 0;                  // The value of `#index`.
-  AnyValue accumulated = {};          // The value of `#acc`.
+  int64_t index = 0;                  // The current element's index, `#index`.
+  AnyValue accumulated = {};          // A predicate's accumulator, `#acc`.
   const Binding* bindings = nullptr;
 };
 

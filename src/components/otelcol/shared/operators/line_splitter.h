@@ -65,7 +65,7 @@ struct SplitterOptions {
   bool operator==(const SplitterOptions&) const = default;
 };
 
-// Tells whether Grafana Alloy's name of the encoding means unchanged bytes.
+// Tells whether an encoding name of Grafana Alloy means that bytes are left undecoded.
 inline bool is_raw_encoding(std::string_view name) {
   return name == "nop" || name == "utf8-raw" || name == "utf-8-raw";
 }

@@ -33,7 +33,7 @@ struct RecordArguments {
   Result<> check() const {
     TRY(AddedAttributes::compile(attributes, resource));
     TRY(const auto chain, Chain::create(operators, {real_clock(), Logger()}));
-    // The servers don't flush, so a held record would never go on.
+    // Network receivers never flush the operators, so a held record would never be passed on.
     if (!chain->flush_interval()) return {};
     return fail("operators that join records only work for files", ErrorKind::invalid);
   }
@@ -69,7 +69,7 @@ class LogReceiver final : public ListeningReceiver<Arguments> {
   struct Listening {
     std::string endpoint;
     LogServerOptions options;
-    std::shared_ptr<Chain> chain;  // A new chain needs new sinks.
+    std::shared_ptr<Chain> chain;  // If the operator chain changes, the sinks are rebuilt.
     bool operator==(const Listening&) const = default;
   };
 

@@ -57,7 +57,7 @@ class RecordSink final : public incoming::LineSink {
     unfinished_bytes_ = former.unfinished_bytes_;
   }
 
-  // The arguments may say how long to try.
+  // The retry settings may limit how long delivery is tried.
   Task<Result<>> pass_on(Duration timeout, StopToken stop) override {
     if (entries_.empty()) co_return Result<>();
     const otlp::Part part = process();
@@ -128,7 +128,7 @@ class RecordSink final : public incoming::LineSink {
   const std::shared_ptr<const LogServerShared> shared_;
   const LogServerOptions options_;
   LineSplitter stream_;
-  size_t unfinished_bytes_ = 0;  // Bytes received since the last piece that ended a record.
+  size_t unfinished_bytes_ = 0;  // Bytes received since the last read that completed a record.
   Gauge* connections_ = nullptr;
   std::vector<Entry> entries_;
   std::unique_ptr<Batch> batch_ = std::make_unique<Batch>();

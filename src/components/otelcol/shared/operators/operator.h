@@ -28,18 +28,18 @@ namespace alloy::otelcol::operators {
 struct Batch {
   Scratch scratch;
   std::vector<Entry> entries;  // The finished records.
-  // The delivery of the incoming records. An operator that holds a record back keeps it.
+  // The acknowledgement of the incoming records. An operator that delays a record holds it.
   DeliveryPointer delivery;
-  // The deliveries of records that were held back and are finished with this batch.
+  // The acknowledgements of records that were held back and are finished with this batch.
   std::vector<DeliveryPointer> released;
   size_t dropped = 0;                             // Records dropped because an operator failed.
   std::vector<std::shared_ptr<const void>> kept;  // Buffers that the entries' texts may use.
   static constexpr size_t operators_bytes_base = size_t{512} << 20;
-  size_t bytes_max = operators_bytes_base;  // Limits scratch memory and finished texts.
+  size_t bytes_max = operators_bytes_base;  // Caps scratch memory plus encoded output.
   size_t too_large = 0;                     // Records dropped because of `bytes_max`.
   bool has_more = false;                    // A flush has left records for another batch.
 
-  // Each component on the way copies a batch, so a flush passes on what is due in portions.
+  // Each later component copies a batch, so a flush sends the due records in small portions.
   bool may_flush_more() {
     has_more = scratch.bytes() > (2 << 20);
     return !has_more;
@@ -65,7 +65,7 @@ class Operator {
   // Returns the operator's id, which defaults to its type.
   const std::string& id() const { return id_; }
   void set_id(std::string id) { id_ = std::move(id); }
-  // The next operators; an empty name means the one that follows.
+  // Returns the ids of the next operators. An empty id means the next one in the list.
   virtual std::vector<std::string> outputs() const {
     return outputs_.empty() ? std::vector<std::string>(1) : outputs_;
   }

@@ -111,7 +111,7 @@ class StandardOutput final : public OutputOperator {
   Result<> write(Entry& entry) override {
     TRY(const auto output, StreamOutput::open("stdout"));
     const std::string line = json_line_of(entry);
-    // The program's log may share this output, and it shows references in place of their values.
+    // Values from config references are masked, as in the program's log, which may share stdout.
     return output->write(around().stored != nullptr ? around().stored->masked(line) : line);
   }
 };
@@ -126,7 +126,7 @@ class FileOutput final : public OutputOperator {
     } else {
       settings.refuse(format.error().message());
     }
-    // A template would write "<no value>" for these fields of the Collector.
+    // Our template engine would print "<no value>" for these fields of the Collector's entries.
     static const RE2 missing(R"((?:^|[^\w)])\.(Severity|TraceID|SpanID|TraceFlags)\b)");
     if (std::string field; RE2::PartialMatch(format_.text(), missing, &field))
       settings.refuse("format can't use the field " + field);

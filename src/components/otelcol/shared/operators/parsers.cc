@@ -182,7 +182,7 @@ class CsvParser final : public Parser {
       if (header == nullptr || !header->is(AnyKind::text))
         return fail(fmt::format("failed to read dynamic header attribute {}", header_attribute_));
       TRY(const auto names, ottl::split_fields(header->as_text(), header_delimiter_));
-      // Each record has a header of its own, and comes from any thread.
+      // Each record has its own CSV header and may come from any thread, so the names need a lock.
       const MutexLock lock(mutex_);
       record_names_.assign(names.begin(), names.end());
       return Parser::transform(entry, scratch);
@@ -192,7 +192,7 @@ class CsvParser final : public Parser {
 
   Result<AnyValue> parse(const AnyValue& value, Scratch& scratch) override {
     if (header_attribute_.empty()) return parse_row(value, names_, scratch);
-    mutex_.assume_held();  // The call comes from transform().
+    mutex_.assume_held();  // transform() holds the lock.
     return parse_row(value, record_names_, scratch);
   }
 
@@ -268,7 +268,7 @@ class UriParser final : public Parser {
     } else if (text == "*") {
       set("path", text);
     } else {
-      // A request has no host without a scheme, as it has no fragment.
+      // In a request URI, "//" without a scheme starts no host, and "#" starts no fragment.
       const std::string empty_host = text.starts_with("//") ? "x://" : "";
       TRY(url, net::parse_url(empty_host + replace_text(text, "#", "%23", -1)));
       if (!empty_host.empty()) url.scheme.clear();
@@ -294,7 +294,7 @@ class UriParser final : public Parser {
   }
 };
 
-// Reads only time, severity, trace or scope name.
+// An operator that parses just one thing: the time, severity, trace or scope name.
 template <class Reader>
 class FieldParser final : public Transformer {
  public:

@@ -19,7 +19,7 @@ struct RecombineSettings {
   Field source = Field::attribute("log.file.path");  // Records of different sources stay apart.
   std::optional<Field> stream;  // Different streams of one source also stay apart.
   bool matches_first = false;   // If set, a matching record begins a group. Otherwise it ends one.
-  bool keeps_newest = false;    // Decides whether the other fields come from the last record.
+  bool keeps_newest = false;    // If set, the other fields come from the group's last record.
   size_t entries_max = 1000;    // 0 means no limit on the records per group.
   size_t unmatched_max = 100;  // The maximum number of records in a group without a match; 0: none.
   size_t sources_max = 1000;
@@ -41,13 +41,13 @@ class Recombiner {
   Duration timeout() const { return settings_.timeout; }
 
  private:
-  // The record that gives a group its other fields.
+  // The record whose other fields the combined record gets.
   struct Head {
     std::unique_ptr<Scratch> scratch;
     Entry entry;
     bool has_match = false;
   };
-  using Joiner = LineJoiner<std::string, Head>;  // The key is the source.
+  using Joiner = LineJoiner<std::string, Head>;  // Keyed by the lines' source.
 
   void pass_on(Joiner::Group& group, Batch& batch);
   void release(Joiner::Group& group, Batch& batch);

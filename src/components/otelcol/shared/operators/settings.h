@@ -35,7 +35,7 @@ class Settings {
   Field wanted_field(std::string_view name, FieldRoots roots = FieldRoots::only_body);
   // Returns an object, or null if it doesn't exist.
   ObjectPointer object(std::string_view name);
-  // Returns the unchanged value, or null if it doesn't exist.
+  // Returns the setting's raw value, or null if it isn't set.
   const Value* value(std::string_view name);
 
   void refuse(std::string message) {

@@ -15,7 +15,7 @@
 namespace alloy::otelcol::operators {
 namespace {
 
-// finish() removes this field again.
+// This temporary field holds the severity until finish() removes it.
 constexpr std::string_view severity_key = "severity";
 constexpr std::string_view timestamp_key = "timestamp";
 
@@ -96,7 +96,7 @@ Result<> SyslogParser::take_length(std::string_view& text) const {
     return fail(
         fmt::format("message length ({}) exceeds maximum length ({})", *length, octets_max_));
   }
-  // The text may be shorter: blanks at its end count, but receivers take them off.
+  // The text may be shorter than its stated length, since receivers trim trailing blanks.
   text.remove_prefix(digits + 1);
   return {};
 }

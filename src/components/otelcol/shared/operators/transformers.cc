@@ -51,7 +51,7 @@ class Add final : public Transformer {
   }
 
   Field field_;
-  std::optional<Value> value_;  // If it is missing, every record fails, as in Grafana Alloy.
+  std::optional<Value> value_;  // Without a value, every record fails, as in Grafana Alloy.
   std::optional<Expression> expression_;
 };
 
@@ -145,7 +145,7 @@ class Flatten final : public Transformer {
     const AnyValue map = *found;
     field_.remove(entry);
     const Field parent = field_.parent();
-    // Setting each member by itself searches all that came before.
+    // Merging takes quadratic time, since each member is searched among the earlier ones.
     constexpr size_t merged_members_max = 1000;
     if (map.as_map().size() > merged_members_max) return parent.set(entry, map, scratch);
     for (const otlp::KeyValue& each : map.as_map())

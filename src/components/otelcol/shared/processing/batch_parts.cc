@@ -33,8 +33,9 @@ bool is_of_client(const otlp::Batch& batch) {
   return batch.delivery && !batch.delivery->is_stored();
 }
 
-// A client's batch is only halved as far as a small memory limit has lowered its budget. So that
-// limit refuses no more than the usual one, and a client can't ask for more work through halves.
+// A client's batch is only split as far as a small memory limit has lowered its budget. So a small
+// limit refuses no more than the usual one, and a client can't get more work done through
+// splitting.
 Halving halving_for(const otlp::Batch& batch) {
   if (!is_of_client(batch)) return {};
   using otlp::RequestBudget;

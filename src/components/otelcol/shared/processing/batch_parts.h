@@ -8,7 +8,7 @@
 
 namespace alloy::otelcol {
 
-// Returns the terms for the first offer of a batch, whose result goes to halve_if_too_large().
+// Returns the options for passing a batch on whole, before halve_if_too_large() gets the result.
 Offer::Terms terms_of_whole(const otlp::Batch& batch);
 
 // Offers a batch again in halves if `next` has found it too large; otherwise returns `taken`. A

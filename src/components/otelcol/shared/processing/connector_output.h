@@ -13,8 +13,8 @@ inline Result<> check_connector_output(const OutputArguments& output) {
   return {};
 }
 
-// Each configured metric may have a point for each item, and points take far less memory once they
-// are encoded. So a connector that has this many encodes them before it begins the next metric.
+// Each configured metric may have a point per item, and encoded points take far less memory. So a
+// connector with this many decoded points encodes them before it begins the next metric.
 inline size_t decoded_points_max() { return otlp::RequestBudget::memory_base() / 4096; }
 
 // Runs `work` under a memory ceiling, in case no budget stops it. Unlike the ceiling in
@@ -30,7 +30,7 @@ Result<otlp::Part> make_metrics(const otlp::Batch& batch, std::span<const Metric
   otlp::RequestBudget budget(batch.encoded.size());
   otlp::Part all;
   while (!left.empty()) {
-    // Connectors that call this keep no state, so their work can be left at any point.
+    // Connectors that call this function keep no state, so their work can be aborted at any point.
     TRY(otlp::Part made, within_working_memory(batch, [&] { return make(left); }));
     if (!budget.add_written(made.encoded.size())) TRY(budget.check());
     all.encoded = all.items == 0 ? std::move(made.encoded) : std::move(all.encoded) + made.encoded;

@@ -18,7 +18,8 @@ constexpr size_t reused_batch_bytes_max = 1 << 20;
 
 size_t saturated_less(size_t bytes, size_t less) { return bytes - std::min(bytes, less); }
 
-// A processor may work on a copy of the batch that only has another delivery.
+// Returns the offered spare batch if it shares these bytes: a processor may work on a copy that
+// differs only in its acknowledgement.
 otlp::Batch* spare_with_bytes_of(const otlp::Batch& batch) {
   otlp::Batch* const spare = Offer::terms().spare;
   return spare != nullptr && spare->encoded.data() == batch.encoded.data() ? spare : nullptr;
@@ -30,7 +31,7 @@ void prefer_halves(otlp::RequestBudget& budget) {
   const Offer::Terms terms = Offer::terms();
   if (!terms.may_be_halved) return;
   budget.add_written(otlp::RequestBudget::memory_base() / 2);
-  // Each processor of a row gets its budget for a batch that the earlier ones have grown, so the
+  // Each processor in a chain gets a budget for a batch that earlier ones have grown, so the
   // budgets multiply. A batch that grows much is therefore halved until its result is small.
   constexpr size_t small_bytes_min = 4 << 20;
   const uint64_t limit = otlp::RequestBudget::memory_limit();
@@ -149,7 +150,7 @@ Result<> EditedBatch::walk(ottl::Level level, const ottl::Telemetry::Visit& visi
   return data_error(batch_, visited->error().message());
 }
 
-// The next components run while this object lives, so chained processors would add up memory.
+// Large buffers are freed early, since this object lives while the next processors use memory too.
 void EditedBatch::free_if_large() {
   const bool has_grown = changed_ && changed_->size() > 2 * reused_batch_bytes_max;
   if (batch_.encoded.size() <= reused_batch_bytes_max && !has_grown) return;

@@ -14,7 +14,7 @@ namespace alloy::otelcol {
 
 class EditedBatch {
  public:
-  // Borrows the batch.
+  // The batch isn't copied, so it must outlive this object.
   EditedBatch(const otlp::Batch& batch, Clock& clock);
   ~EditedBatch();
   EditedBatch(const EditedBatch&) = delete;
@@ -26,8 +26,8 @@ class EditedBatch {
                  ottl::Hollow hollow = ottl::Hollow::keep, const otlp::UsedFields* used = nullptr) {
     return walk(level, visit, hollow, used, nullptr);
   }
-  // Does the same for a visit that removes no item and keeps no pointer into the telemetry. What it
-  // has left in the scratch memory is freed on the way, since that can be many times the batch.
+  // Visits the items, for a visitor that removes none and keeps no pointer into the telemetry. Its
+  // scratch memory is freed during the walk, since it can be many times the batch's size.
   Result<> rewrite(ottl::Level level, const ottl::Telemetry::Visit& visit,
                    const otlp::UsedFields* used);
   // Returns the batch as it is now, and frees the decoded telemetry and the scratch memory. Fails
@@ -64,7 +64,7 @@ class EditedBatch {
   std::shared_ptr<std::string> changed_;    // The bytes that result() has encoded.
   std::shared_ptr<std::string> rewritten_;  // If it is set, the telemetry borrows these bytes.
   size_t freeable_bytes_ = 0;
-  size_t freed_bytes_ = 0;  // Freed bytes partly count, since the limit also bounds the time.
+  size_t freed_bytes_ = 0;  // Freed bytes still count in part, as the limit also bounds CPU time.
 };
 
 }  // namespace alloy::otelcol

@@ -56,7 +56,7 @@ class FlushingProcessor : public HoldingProcessor<Arguments> {
   void send_held() final { flush(Flush::last); }
 
   std::atomic<bool> joins_senders_ = false;
-  StopSource updated_;  // The next update stops it, which ends the pause.
+  StopSource updated_;  // An update stops this, to end the pause.
 };
 
 }  // namespace alloy::otelcol

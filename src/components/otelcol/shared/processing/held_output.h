@@ -13,7 +13,7 @@
 
 namespace alloy::otelcol {
 
-// Its functions are called from any thread.
+// The methods of this class may be called from any thread.
 class HeldOutput final : private SendingObserver {
  public:
   // `component` must outlive this object. `send_held` is called on its strand before the tenant or
@@ -21,14 +21,14 @@ class HeldOutput final : private SendingObserver {
   HeldOutput(const Options& component, otlp::Signal signal, std::function<void()> send_held);
 
   void set_consumers(const std::vector<ConsumerPointer>& consumers);
-  // `sender` is from otlp::encode_client().
+  // Sends encoded telemetry on. `sender` is the client, as encoded by otlp::encode_client().
   void send(std::shared_ptr<std::string> encoded, size_t items, const std::string& sender);
-  // Fails with kind `full` while the outputs take none of this sender's data, unless refusing would
-  // hold up other outputs of the input's source.
+  // Fails with kind `full` while the outputs refuse this sender's data, unless that would stall
+  // other outputs of the component that sent the input.
   Result<> check_room(Delivery* input, std::string_view sender) const;
-  // Returns `beyond_size` if input that must exceed the queue's size has come since the last call.
+  // Returns `beyond_size` if any input since the last call has to be queued despite the size limit.
   Admit begin_round() const { return admitted_.exchange(Admit::within_size); }
-  // While this is true, the processor should make no more.
+  // While this is true, the processor should produce no more output.
   bool is_blocked(Admit admit) const { return queue_.is_backed_up(admit, std::nullopt); }
   // Sends until it is asked to stop, and leaves the rest on disk for the next start.
   Task<> run(StopToken stop) { return queue_.run(std::move(stop)); }

@@ -33,13 +33,13 @@ class HoldingProcessor : public Processor<Arguments> {
     sending.spawn(held_.follow_replacements(over.get_token()));
     const Result<> worked = co_await work(std::move(stop));
     if (worked) {
-      // Input that came after the last batch would be lost.
+      // Refuse input first, since input after the last batch would be lost.
       this->close();
       send_rest();
     }
     over.request_stop();
     co_await sending.join();
-    // This is how a component tells the runtime why it has exited. A reload runs it again.
+    // A component reports why it has exited by throwing. A reload starts it again.
     if (!worked) throw std::runtime_error(worked.error().message());
   }
 
@@ -53,7 +53,7 @@ class HoldingProcessor : public Processor<Arguments> {
   // Sends everything that the processor holds, like send_rest(), but it keeps running afterwards.
   virtual void send_held() = 0;
 
-  // `sender` is from sender_of().
+  // Sends encoded telemetry. `sender` identifies the client, as returned by sender_of().
   void send(std::string encoded, size_t items, const std::string& sender) {
     if (items == 0) return;
     auto memory = std::make_shared<std::string>(std::move(encoded));

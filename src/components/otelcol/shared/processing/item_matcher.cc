@@ -163,7 +163,7 @@ bool ItemMatcher::has_all(const std::vector<Attribute>& wanted,
     if (found == nullptr) return false;
     if (each.text) {
       if (found->is(otlp::AnyKind::text)) return each.text->matches(found->as_text());
-      // Expressions also look at numbers and booleans.
+      // A regular expression is also matched against numbers and booleans, as text.
       const bool is_scalar = found->is(otlp::AnyKind::integer) || found->is(otlp::AnyKind::real) ||
                              found->is(otlp::AnyKind::boolean);
       return each.text->expression && is_scalar && each.text->matches(found->to_text());

@@ -40,7 +40,7 @@ size_t Offer::small_work_bytes_max() {
 void Offer::wait_for_turn() {
   if (innermost_offer == nullptr || std::exchange(innermost_offer->has_waited_, true)) return;
   innermost_offer->turn_.emplace(MemoryTurn::exclusive);
-  // The allocator keeps freed memory for the thread that had the last turn, so the heap is trimmed.
+  // The allocator keeps freed memory for the thread that did the last large work, so trim the heap.
   if (resident_bytes() > otlp::RequestBudget::memory_limit() / 2) trim_heap();
 }
 

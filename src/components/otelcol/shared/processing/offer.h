@@ -28,10 +28,10 @@ class Offer {
 
   struct Terms {
     size_t batch_bytes = 0;
-    bool is_half = false;        // The component has been offered the whole batch before.
+    bool is_half = false;        // The batch is half of one that was offered before.
     bool may_be_halved = false;  // If the batch is too large, it comes again in halves.
     // This points to the batch if nobody else needs its bytes. A processor then frees them once it
-    // has made its own batch, so that a row of processors doesn't hold a copy for each.
+    // has made its own batch, so that a chain of processors doesn't hold one copy each.
     otlp::Batch* spare = nullptr;
   };
   explicit Offer(Terms terms);
@@ -39,15 +39,17 @@ class Offer {
   Offer(const Offer&) = delete;
   Offer& operator=(const Offer&) = delete;
 
-  // Returns the default terms outside of an offer.
+  // Returns the terms of the batch that this thread is passing on, or the defaults if there is
+  // none.
   static Terms terms();
 
-  // Returns the memory that the work on the batch may take before it has to wait_for_turn().
-  // Without a memory limit, no work takes turns.
+  // Returns how much memory processing the batch may use before it must queue up in
+  // wait_for_turn(). Without a memory limit, it never has to.
   static size_t bytes_without_turn();
-  // Like bytes_without_turn(), but regardless of whether the offer already has its turn.
+  // Returns how much memory work may take before it counts as large and has to wait for other work.
   static size_t small_work_bytes_max();
-  // The turn lasts until the offer ends, so it also covers the work of the next components.
+  // Waits for the exclusive right to do large work. It is held until the Offer ends, so it also
+  // covers the next components' work.
   static void wait_for_turn();
 
  private:
@@ -57,8 +59,8 @@ class Offer {
   std::optional<MemoryTurn> turn_;
 };
 
-// Encodes telemetry into the empty `out`, and waits for the turn if it is large. If `out` is longer
-// than `bytes_max` afterwards, it may be incomplete.
+// Encodes telemetry into the empty `out`; large data first waits for its turn at memory-heavy work.
+// If `out` is longer than `bytes_max` afterwards, it may be incomplete.
 void encode_in_turn(const auto& telemetry, std::string& out, size_t bytes_max) {
   const size_t small_max = std::min(Offer::small_work_bytes_max(), bytes_max);
   telemetry.append_to(out, small_max);

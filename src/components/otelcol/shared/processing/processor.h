@@ -66,7 +66,7 @@ class Processor : public ExportedReceiver<otlp::Batch> {
     keys.add(outputs_.client_keys(otlp::Signal::logs));
     return keys;
   }
-  // See LeadsToDestinations.
+  // Returns the backends that this processor's output leads to; see LeadsToDestinations.
   virtual outgoing::OutputIdentity destinations(otlp::Signal signal) const {
     return outputs_.destinations(signal);
   }
@@ -113,12 +113,12 @@ class Processor : public ExportedReceiver<otlp::Batch> {
   const Options options_;
   Outputs outputs_;
   ItemCounts counts_;
-  SharedMutex counting_;  // Each call of receive_input() holds it for reading.
+  SharedMutex counting_;  // Each call of receive_input() holds a read lock.
 };
 
 template <class ArgumentsType>
 Result<> Processor<ArgumentsType>::receive_input(const otlp::Batch& batch) {
-  // The check under the lock avoids a race, and the check before it keeps close() from starving.
+  // Checking is_closed() under the lock avoids a race; checking before keeps close() from starving.
   if (this->is_closed()) return this->receive(batch);
   const ReadLock inside(counting_);
   if (this->is_closed()) return this->receive(batch);
@@ -133,7 +133,7 @@ Result<> Processor<ArgumentsType>::receive_input(const otlp::Batch& batch) {
 
 template <class ArgumentsType>
 Result<> Processor<ArgumentsType>::check_and_take(const otlp::Batch& batch) {
-  // A component that has just exited has no outputs either, which says nothing about the data.
+  // An exited component has no outputs either, but that doesn't make the data unsupported.
   if (!accepts(batch.signal) && !this->is_closed()) {
     return data_error(batch, "telemetry type is not supported");
   }
@@ -201,7 +201,7 @@ class ProcessorComponent final
   }
 
  private:
-  // All arguments but the outputs count as one rule.
+  // All arguments except the outputs are announced together as a single filtering rule.
   void announce_rules(Arguments& arguments) {
     auto output = std::exchange(arguments.output, {});
     std::vector<ConsumerPointer> next = output.logs;

@@ -14,7 +14,7 @@ namespace {
 // This limit exceeds an exporter's default concurrency. The exporter's queue takes the excess.
 constexpr int64_t sends_at_once = 16;
 
-// Passes requests on, and notes if the last one only went to full queues whose backends are down.
+// Passes requests on, and records whether the last one only met full queues with dead backends.
 class WatchedOutput final : public Consumer, public LeadsToDestinations {
  public:
   WatchedOutput(ConsumerPointer next, std::string processor_id)
@@ -37,7 +37,7 @@ class WatchedOutput final : public Consumer, public LeadsToDestinations {
   std::atomic<bool> is_dead_end_ = false;
 };
 
-// Sends by passing on to one of the next components.
+// Sends a queued request by passing it to a downstream component.
 class OutputSender final : public RequestSender {
  public:
   OutputSender(ConsumerPointer next, const std::string& processor_id)
@@ -45,12 +45,13 @@ class OutputSender final : public RequestSender {
   Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
     auto refusal = co_await deliver(next_, request.as_stored_batch(), std::move(stop), request.kept,
                                     std::move(request.taken), request.admit);
-    // Queues delete data to keep a working output going, so a dead end must not seem to be working.
+    // Queues drop data to unblock a working output, so one that leads nowhere must not seem to
+    // work.
     if (request.left_out != nullptr) request.left_out->is_dead_end = next_->is_dead_end();
     if (!refusal || !refusal->is_permanent || request.left_out == nullptr) co_return refusal;
     const size_t refused = refusal->refused_items;
     if (refused == 0 || refused >= request.items) co_return refusal;
-    // The other items have arrived in halves of the batch, so they don't count as lost.
+    // The other items were accepted when the batch was sent in halves, so they don't count as lost.
     request.left_out->add(refused, std::move(refusal->message));
     request.left_out->has_refused_parts = request.left_out->has_taken_parts = true;
     co_return std::nullopt;

@@ -37,7 +37,7 @@ class Regrouped {
     if (last_ != nullptr && budget_.is_exceeded()) return *last_;
     budget_.add_written(otlp::bytes_of(resource.attributes) + otlp::bytes_of(scope.attributes) +
                         scope.name.size() + scope.version.size());
-    // Each item may get a resource of its own, so no list has more room than it needs.
+    // Each item may get its own resource, so the lists are reserved at their exact size.
     otlp::Attributes attributes;
     attributes.reserve(scratch_, resource.attributes.size() + added.size());
     for (const otlp::KeyValue& pair : resource.attributes)
@@ -105,18 +105,18 @@ class Regrouped {
     TRY(budget_.check());
     std::string bytes;
     encode_in_turn(root_, bytes, bytes_max_);
-    // The resources were charged already.
+    // The resources were already charged to the budget.
     if (bytes.size() > bytes_max_) budget_.add_written(bytes.size());
     TRY(budget_.check());
     return bytes;
   }
 
  private:
-  // The scope of an item, and what was added to its resource.
+  // Identifies an item's scope and the attributes that were added to its resource.
   using Place = std::tuple<const void*, const void*, otlp::Digest>;
   using MetricPlace = std::tuple<const void*, otlp::MetricType, std::string_view>;
 
-  // A group takes far more memory here than in the result, so a batch with many comes in halves.
+  // A group takes far more memory here than encoded, so a batch with too many is split in halves.
   static size_t find_places_max() {
     constexpr size_t place_bytes = 1 << 10;
     const uint64_t limit = otlp::RequestBudget::memory_limit();
@@ -132,7 +132,7 @@ class Regrouped {
   std::map<otlp::Digest, otlp::Lazy<otlp::ScopeItems<Item>>> scopes_;
   std::map<Place, const otlp::Lazy<otlp::ScopeItems<Item>>*> places_;
   std::map<MetricPlace, otlp::Lazy<otlp::Metric>> metrics_;
-  Place last_place_;  // The place for which scope_for() returned `last_`.
+  Place last_place_;  // The key of the cached scope `last_`.
   const otlp::Lazy<otlp::ScopeItems<Item>>* last_ = nullptr;
 };
 

@@ -1,6 +1,6 @@
-// A divided backlog passes a processor twice, in either order: once for the remaining destinations
-// and once, as a copy, for a destination that returns. Both passes must give the same results, so
-// the copy works on a fork of each series' state from the start of the backlog.
+// A split backlog goes through a processor twice, in either order: once for the remaining
+// destinations, and once as a copy for a destination that returns. Both must give the same results,
+// so the copy works on a fork of each series' state from the start of the backlog.
 #pragma once
 
 #include <numeric>
@@ -33,8 +33,8 @@ class SeriesForks {
     const auto begun = steps().begin(batch, changed, now_);
     return steps().end(begun, pass(batch), changed, now_);
   }
-  // Returns the state on which the point at `time` builds: the series' common state or its fork.
-  // Null, as `common` or as the result, means that there is no room.
+  // Returns the state on which the point at `time` builds: the series' common one, or a copy for a
+  // backlog. Null, as `common` or as the result, means that a limit is reached.
   State* choose(const otlp::Digest& key, State* common, uint64_t time) {
     constexpr size_t forks_max = 1'000'000;
     if (common == nullptr || backlog_ == 0 || (!is_copy_ && common->backlog == backlog_))
@@ -47,7 +47,7 @@ class SeriesForks {
     if (begins && fork != nullptr) *fork = *common;
     return is_copy_ ? fork : common;
   }
-  // See SeriesSteps.
+  // Advances the series to its next state, and returns the previous one; see SeriesSteps.
   const State& step(const otlp::Digest& key, State& last, State next, uint64_t point_time = 0) {
     next.backlog = backlog_;
     return steps().step(key, last, std::move(next), point_time);

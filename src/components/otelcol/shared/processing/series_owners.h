@@ -12,7 +12,7 @@
 
 namespace alloy::otelcol {
 
-// Not thread-safe.
+// This class isn't thread-safe.
 class SeriesOwners {
  public:
   struct Owner {
@@ -31,7 +31,8 @@ class SeriesOwners {
   const Owner& follow(const auto& outputs) {
     constexpr size_t owners_max = 16;
     if (stored_ == nullptr) return present();
-    // During a load, the version may be ahead of the destinations.
+    // During a load, the destinations' version number may change before they do, so it isn't
+    // cached.
     std::optional<uint64_t> version;
     if (!stored_->is_loading()) version = stored_->destinations_version();
     if (std::exchange(version_, version) == version && version) return present();
@@ -73,7 +74,7 @@ class SeriesOwners {
   Clock& clock_;
   std::optional<uint64_t> version_;
   uint64_t last_number_ = 0;
-  std::vector<Owner> owners_ = std::vector<Owner>(1);  // The current owner is last.
+  std::vector<Owner> owners_ = std::vector<Owner>(1);  // The last entry is the current owner.
 };
 
 }  // namespace alloy::otelcol

@@ -1,6 +1,5 @@
-// Limits the series of a connector to a part of the memory limit. That includes what they take
-// behind it: a writer for Prometheus keeps a series for each bucket, for as long as the connector
-// sends it.
+// Limits a connector's series to a share of the memory limit. That includes their memory
+// downstream: a Prometheus writer keeps a series per bucket for as long as the connector sends it.
 #pragma once
 
 #include "base/memory/memory_budget.h"
@@ -18,7 +17,7 @@ class SeriesShare {
   };
 
   SeriesShare() = default;
-  // The share is the limit divided by `parts`.
+  // The component may use the memory limit divided by `parts`.
   SeriesShare(const Options& component, const OutputArguments& output, uint64_t parts, Size size);
 
   bool is_used_up(size_t series, size_t further_bytes);

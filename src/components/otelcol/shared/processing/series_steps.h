@@ -25,8 +25,8 @@ struct LastPoint {
   size_t bytes() const { return encoded.size(); }
 };
 
-// Tracks the changes that batches make to a table. `State` has the `time` of its last point. The
-// lock of the table guards this object too.
+// Tracks how batches change a table of series states. `State` must have the `time` of its last
+// point. The table's lock guards this object too.
 template <class State = LastPoint>
 class SeriesSteps {
  public:
@@ -40,19 +40,20 @@ class SeriesSteps {
   using Steps = std::vector<Step>;
   struct Attempt {
     uint64_t number = 0;
-    size_t content = 0;  // This hash is 0 for a batch without a delivery, which is never repeated.
+    size_t content = 0;  // The batch's hash; 0 if it is never retried.
     size_t points = 0;
     std::shared_ptr<Steps> steps;
 
-    // Each attempt weighs 100 points extra, so that the list of attempts stays short.
+    // Each attempt counts as 100 extra points, so that the list of attempts stays short.
     size_t weight() const { return points + 100; }
   };
 
-  // `on_step_back` is told of each step that is undone.
+  // `on_step_back` is called for each update of a series that is undone.
   explicit SeriesSteps(std::function<void(const Step&)> on_step_back = nullptr)
       : on_step_back_(std::move(on_step_back)) {}
 
-  // Gives the batch another delivery. The next steps belong to it.
+  // Replaces the batch's acknowledgement, and attributes the following series changes to the new
+  // one.
   Attempt begin(otlp::Batch& batch, SeriesTable<State>& table, SteadyTime now) {
     Attempt attempt{++attempts_, 0, batch.items, steps_ = std::make_shared<Steps>()};
     if (!batch.delivery) return attempt;
@@ -63,7 +64,7 @@ class SeriesSteps {
                                      [failures = failures_, attempt] { failures->add(attempt); });
     return attempt;
   }
-  // Takes the result of passing the batch on, and returns it.
+  // Ends the attempt with the result of forwarding the batch, and returns that result.
   Result<> end(const Attempt& attempt, Result<> result, SeriesTable<State>& table, SteadyTime now) {
     steps_.reset();
     if (result) return result;
@@ -82,9 +83,9 @@ class SeriesSteps {
   }
 
  private:
-  // Keeps the last attempts that have failed after they were taken. Other outputs may have their
-  // points, so their steps stand unless they come again. A delivery may end in any thread, also
-  // while the processor passes a batch on, or after its end.
+  // Keeps the latest batches that failed after being accepted. Other outputs may have their points,
+  // so their changes are only undone if they are retried. An acknowledgement may come on any
+  // thread, also while the processor forwards a batch or after it has ended.
   class Failures {
    public:
     void add(const Attempt& attempt) {
@@ -92,13 +93,13 @@ class SeriesSteps {
       const MutexLock lock(mutex_);
       attempts_.insert(std::ranges::upper_bound(attempts_, attempt.number, {}, &Attempt::number),
                        attempt);
-      // Senders that never come again leave their attempts behind.
+      // Failed attempts whose senders never retry would pile up, so the oldest are dropped.
       for (weight_ += attempt.weight(); weight_ > points_max && attempts_.size() > 1;) {
         weight_ -= attempts_.front().weight();
         attempts_.erase(attempts_.begin());
       }
     }
-    // Returns the attempt with this content, and the later ones, which may have built on it.
+    // Returns the attempt whose batch has this content hash, and later ones, which may build on it.
     std::vector<Attempt> take_from(size_t content) {
       const MutexLock lock(mutex_);
       const auto first = std::ranges::find(attempts_, content, &Attempt::content);
@@ -115,13 +116,13 @@ class SeriesSteps {
     size_t weight_ GUARDED_BY(mutex_) = 0;
   };
 
-  // A late point changes a state without changing its time.
+  // Late points are counted, since they change a series' state without changing its time.
   static uint64_t late_points_of(const State& state) {
     if constexpr (requires { state.late_points; }) return state.late_points;
     return 0;
   }
 
-  // Undoes the steps, except in series that other batches have changed since.
+  // Undoes a batch's changes to the table, except in series that later batches have changed.
   void take_back(Steps& steps, SeriesTable<State>& table, SteadyTime now) const {
     for (Step& step : std::views::reverse(steps)) {
       State* const last = table.find(step.key, now);

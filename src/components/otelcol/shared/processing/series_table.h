@@ -80,7 +80,7 @@ class SeriesTable {
     by_age_.clear();
     bytes_ = 0;
   }
-  // Calls `each(state)` for all, in the order in which they were last seen.
+  // Calls `each(state)` for all series, in the order in which they were last seen.
   void for_each(const auto& each) {
     for (Entry& entry : by_age_) each(entry.state);
   }
@@ -92,14 +92,14 @@ class SeriesTable {
     State state;
     size_t bytes = 0;
   };
-  using ByAge = std::list<Entry>;  // The least recently updated ones come first.
+  using ByAge = std::list<Entry>;  // The least recently updated entries come first.
 
   // A large table stops growing early, or memory would stay high and all input would be refused.
   bool is_full(size_t size_max) const {
     return entries_.size() >= size_max || (memory_ != nullptr && bytes_ > memory_->limit() / 16 &&
                                            memory_->is_at_least(MemoryLevel::tight));
   }
-  // Callers change a state after they have looked it up, so it is weighed at the next look-up.
+  // Callers change a series' state after the lookup, so its size is measured at the next lookup.
   void weigh_newest() {
     if (by_age_.empty()) return;
     Entry& newest = by_age_.back();

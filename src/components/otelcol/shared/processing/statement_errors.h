@@ -9,7 +9,8 @@
 
 namespace alloy::otelcol {
 
-// Pass the arguments' own strings, not copies. `about` only gives their context and has no texts.
+// Finds errors in OTTL texts, which must be the arguments' own strings, not copies. `about` only
+// supplies the context.
 std::vector<FieldError> find_errors(ottl::Source about, const std::vector<std::string>& statements,
                                     const std::vector<std::string>& conditions);
 

@@ -15,7 +15,7 @@
 
 namespace alloy::otelcol {
 
-// The compiled statements of such a processor, by signal.
+// The compiled OTTL statements of a processor, by signal.
 class StatementProgram {
  public:
   struct Part {

@@ -25,7 +25,7 @@ bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
 
 bool is_lower_or_digit(char c) { return is_lower(c) || (c >= '0' && c <= '9'); }
 
-// True for "vendor" and "tenant@vendor".
+// Tells whether this is a valid tracestate key, such as "vendor" or "tenant@vendor".
 bool is_member_key(std::string_view key) {
   const auto may_follow = [](char c) {
     return is_lower_or_digit(c) || std::string_view("_-*/").contains(c);
@@ -46,7 +46,7 @@ bool is_member_value(std::string_view value) {
          std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~' && c != '='; });
 }
 
-// True for "key:value", of which OpenTelemetry's member is made.
+// Tells whether the text is a valid "key:value" field of the tracestate member `ot`.
 bool is_field(std::string_view field) {
   const size_t colon = field.find(':');
   if (colon == std::string_view::npos || colon == 0 || !is_lower(field[0])) return false;

@@ -40,7 +40,7 @@ struct SamplingState {
 
  private:
   std::vector<std::string> others_;   // Other "key:value" parts of the "ot" member.
-  std::vector<std::string> members_;  // Members of other vendors.
+  std::vector<std::string> members_;  // The tracestate entries of other vendors.
 };
 
 }  // namespace alloy::otelcol

@@ -57,7 +57,7 @@ size_t move_unsent_files(const outgoing::QueuePlace& place, otlp::Signal signal,
           queue_record_info(otlp::count_items(signal, batch->encoded), batch->encoded.size());
       const std::string payload =
           queue_record_head({batch->sender, batch->encoded}) + batch->encoded;
-      if (!log->has(log->append(info, payload))) break;  // The next start tries again.
+      if (!log->has(log->append(info, payload))) break;  // The next start retries the file.
     } else if (name.ends_with(unsent_suffix)) {
       component.logger.error("an unsent batch can't be read",
                              {{"file", path}, {"err", batch.error()}});

@@ -12,14 +12,14 @@
 
 namespace alloy::otelcol {
 
-// Is called before the queue is opened. Returns the number of damaged files. It blocks.
+// Call this before the queue is opened. Returns the number of damaged files. Blocks.
 size_t move_unsent_files(const outgoing::QueuePlace& place, otlp::Signal signal,
                          const Options& component);
 
 struct UnsentBatch {
   std::string output;                // The consumer that the batch waits for.
   std::vector<std::string> outputs;  // All outputs when the batch was stored.
-  std::string sender;                // From otlp::encode_client().
+  std::string sender;                // The client, from otlp::encode_client().
   std::string encoded;
 };
 // Reads the content of a file. Fails with the kind `invalid` if it is damaged.

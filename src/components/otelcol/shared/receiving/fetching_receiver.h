@@ -29,7 +29,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
     const auto signals = wanted_signals();
     forwarder_.set_output(arguments.output);
     arguments.output = {};  // The previous receivers must not be kept alive.
-    // What was fetched for the former arguments must not reach the new outputs.
+    // Data that was fetched with the old arguments must not reach the new outputs.
     if (arguments != arguments_ || wanted_signals() != signals) session_.request_stop();
     arguments_ = std::move(arguments);
     changed_.notify();

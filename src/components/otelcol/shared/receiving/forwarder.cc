@@ -130,7 +130,7 @@ Task<std::optional<Refusal>> Forwarder::take_batch(otlp::Batch batch, std::strin
 
 Task<std::optional<Refusal>> Forwarder::deliver_request(otlp::Batch batch, StopToken stop,
                                                         Admit admit) {
-  // An exporter that has taken the request for its former tenant must be offered it again.
+  // The key changes with the destinations, so an exporter with a new tenant gets the request again.
   const uint64_t version = stored_ != nullptr ? stored_->destinations_version() : 0;
   const auto key = [&] {
     const std::string sender =

@@ -22,8 +22,8 @@ class Forwarder {
   Forwarder(const Options& options, std::string_view type);
 
   void set_output(const OutputArguments& output);
-  // A reload changes an exporter before the receiver in front of it. This tells whether another
-  // tenant has come in a load that may still change what the receiver fetches.
+  // A reload updates an exporter before the receiver that feeds it. Tells whether the exporter has
+  // got another tenant in a reload that may still change what the receiver fetches.
   bool awaits_reload(otlp::Signal signal);
   static constexpr Duration reload_poll = 50ms;
   // Waits while awaits_reload() is true. Returns false if it is asked to stop.
@@ -54,9 +54,8 @@ class Forwarder {
   // Passes on collected metrics. Refused ones are counted and not kept, because newer ones follow.
   Task<Result<>> take_collected(const otlp::Part* metrics, std::string_view transport,
                                 StopToken stop);
-  // Passes on log records whose sender gets no answer, and so never repeats them. It tries again
-  // for `timeout`, and at a stop a full queue takes them too. The kind `invalid` means a final
-  // refusal.
+  // Passes on log records whose sender gets no answer, and so never repeats them. It retries for
+  // `timeout`. At shutdown, even a full queue accepts them. The kind `invalid` is a final refusal.
   Task<Result<>> take_unanswered(std::string_view encoded, size_t items, std::string_view transport,
                                  Backoff backoff, Duration timeout, StopToken stop);
   // Like take(), for callers that have their own delivery and send refused telemetry again.
@@ -99,7 +98,7 @@ class Forwarder {
   const Logger logger_;
   MetricRegistry& metrics_;
   const std::string receiver_;                // Like "otlp/otelcol.receiver.otlp.default".
-  const outgoing::StoredData* const stored_;  // It may be null.
+  const outgoing::StoredData* const stored_;  // The stored data service; may be null.
   Outputs outputs_;
   incoming::RetriedRequests retried_;
   const std::shared_ptr<void> sweeps_;

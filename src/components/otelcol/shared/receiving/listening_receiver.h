@@ -62,7 +62,7 @@ class ListeningReceiver : public AwaitingComponentWith<Arguments> {
     if (!problem_.empty()) {
       const std::string problem = std::exchange(problem_, {});
       this->logger().error("failed to start receiver", {{"err", problem}});
-      // Clients of the ports that are open would wait for an answer for ever.
+      // Close the ports that did open, or their clients would wait for an answer for ever.
       co_await stop_listeners();
       if (!co_await listen_later(problem, stop)) co_return;
     }

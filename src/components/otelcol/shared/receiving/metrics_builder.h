@@ -1,10 +1,10 @@
-// Metrics that a receiver measures itself, with what OpenTelemetry's collector says about them.
+// Builds a receiver's own measurements, with the OpenTelemetry Collector's descriptions and units.
 //
 //   constexpr MetricKind requests = {"nginx.requests", "Total number of requests", "{requests}",
 //                                    MetricKind::Type::counter};
-//   MetricsBuilder builder({.scope = ".../nginxreceiver", .version = "1.2", .start = started},
-//   now); builder.begin_resource({{"host.name", "a"}}); builder.add(requests, int64_t{5},
-//   {{"state", "active"}});
+//   MetricsBuilder builder({.scope = ".../nginxreceiver", .version = "1.2", .start = start}, now);
+//   builder.begin_resource({{"host.name", "a"}});
+//   builder.add(requests, int64_t{5}, {{"state", "active"}});
 #pragma once
 
 #include <initializer_list>

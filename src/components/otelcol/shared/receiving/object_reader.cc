@@ -92,7 +92,7 @@ Task<Result<>> ObjectReader::prepare() {
                                   [this] { return open_positions(); });
 }
 
-// The file is read in each term, because another leader may have shared the volume.
+// The file is reread on becoming leader, since another leader may have shared the volume.
 Result<> ObjectReader::open_positions() {
   folder_ = arguments_.storage
                 ? arguments_.storage->claim_folder("receiver_" + options_.id, options_)

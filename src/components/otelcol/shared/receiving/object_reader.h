@@ -51,7 +51,7 @@ struct WantedObjects {
   std::optional<Duration> pull_interval = {};  // If unset, the objects are watched.
   Duration initial_delay = 0s;
   bool lists_all = false;  // A watch without a position begins with all objects.
-  // The contract is that of ObjectFeed::Take.
+  // Receives the objects, under the same contract as ObjectFeed::Take.
   std::function<Task<bool>(const kubernetes::ApiResource* resource,
                            std::span<const kubernetes::ObjectNews> news, StopToken stop)>
       take;

@@ -5,7 +5,7 @@
 namespace alloy::otelcol {
 namespace {
 
-// The text of a list or a map would double in size with each level of such keys.
+// Lists and maps are refused as keys, since their text would double with each nesting level.
 std::string_view read_packed_key(MessagePackReader& reader, Scratch& scratch,
                                  otlp::RequestBudget& budget) {
   if (reader.peek() == PackedType::text) return reader.text();

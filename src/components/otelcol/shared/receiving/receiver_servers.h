@@ -19,7 +19,7 @@ class ReceiverServers {
 
   incoming::Admission& admission() { return admission_; }
 
-  // The handler authenticates with an HttpGate.
+  // Opens an HTTP server. The handler must authenticate requests itself, with an HttpGate.
   Result<std::unique_ptr<net::HttpServer>> open_http(const HttpServerArguments& arguments,
                                                      net::Handler handler);
   // The methods only get calls that were authenticated; client_of() tells whose they are.

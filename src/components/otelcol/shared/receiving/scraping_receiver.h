@@ -52,7 +52,7 @@ struct Scraped {
   // The last error. Metrics may exist nevertheless.
   std::string problem;
   size_t failures = 0;  // The number of metrics missing because of the problem.
-  // A receiver that has several scrapers counts for each of them.
+  // The counts of one scraper, for a receiver that has several.
   struct Share {
     std::string_view scraper;  // The name must be a string literal.
     size_t points = 0;
@@ -141,7 +141,7 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
     Scraped scraped = co_await scraper->scrape(end.get_token());
     done.request_stop();
     co_await timer.join();
-    // The scraper only knows that it was stopped.
+    // The scraper can't tell a timeout from a stop, so the message gets the reason here.
     if (end.stop_requested() && !scraped.problem.empty())
       scraped.problem =
           "the timeout of " + format_duration(timeout) + " has passed: " + scraped.problem;

@@ -1,9 +1,9 @@
-// A builder that knows a receiver's metrics by name, and takes only what is switched on.
+// A builder that knows a receiver's metrics by name, and accepts only the enabled ones.
 //
-//   SwitchedMetricsBuilder builder(catalog, arguments.switches, {.version = "1.2", .start = start,
-//   .now = now}); builder.begin_resource({{"redis.version", version}});
-//   builder.add("redis.db.keys", keys,
-//   {{"db", "0"}}); otlp::Part part = builder.build();
+//   SwitchedMetricsBuilder builder(catalog, arguments.switches, {.start = start, .now = now});
+//   builder.begin_resource({{"redis.version", version}});
+//   builder.add("redis.db.keys", keys, {{"db", "0"}});
+//   otlp::Part part = builder.build();
 #pragma once
 
 #include <concepts>
@@ -61,7 +61,7 @@ class SwitchedMetricsBuilder {
   otlp::Part build() const { return builder_.build(); }
 
  private:
-  // What the catalog and the switches say together about a metric.
+  // A metric's effective settings, from the catalog's defaults and the user's configuration.
   struct Choice {
     bool is_on = false;
     MergeStrategy strategy = MergeStrategy::sum;

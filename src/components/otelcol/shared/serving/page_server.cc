@@ -65,7 +65,7 @@ Task<Result<>> PageServer::update(PageServerArguments arguments, net::Handler ha
       std::make_shared<const net::Handler>([gate, handler](net::ServerRequest request) {
         return answer_with_headers(gate, handler, std::move(request));
       });
-  // The former listener mustn't serve with the new handler, which may rely on the new guard.
+  // The old listener mustn't use the new handler, which may rely on newly added access control.
   const bool is_stricter =
       listener_.is_open() &&
       has_new_guard(schema_of<PageServerArguments>, &*listener_.arguments(), &arguments);

@@ -166,7 +166,7 @@ class File final : public ComponentWith<Arguments, Exports> {
   }
 
  private:
-  // Exporters in modules that are fetched from elsewhere come some time after the start.
+  // Exporters in remote modules only start, and claim their folders, some time after the program.
   static constexpr Duration claim_time = 1min;
 
   // The queue of an exporter that was renamed or removed stays in the folder.

@@ -17,7 +17,7 @@ bool regroups(const RuleIndex& formers, const Rule& former, const RuleIndex& pre
 
 void Aggregator::set_other_rules(std::span<const MemberRules> others) {
   const MutexLock lock(mutex_);
-  // The last node of a rollout only hears of the former rules, and meets no member that has them.
+  // The last node of a rollout meets no member with the old rules; it only hears of those rules.
   if (other_rules_.empty() && !others.empty())
     table_.note_reloaded_rules(to_unix_milliseconds(clock_.wall()));
   other_rules_.clear();
@@ -72,8 +72,8 @@ void Aggregator::end_pushed_place(const Sample& sample, const Scrape& scrape) {
   for (const IndexedRules& other : other_rules_) end_by(other.index);
 }
 
-// `labels_` must be the series' labels. Returns false unless it is a gauge that left the rule's
-// sum.
+// Ends a gauge's share in the rule's sum; returns false unless the series is a gauge that left that
+// sum. `labels_` must be the series' labels.
 bool Aggregator::end_in_result_of(const Rule& rule, const Series& series, Reading marker) {
   const Kind kinds[] = {rule.kind, labelled_kind(labels_), declared_kind(series),
                         guess_kind(labels_)};

@@ -8,7 +8,7 @@
 namespace alloy::prometheus::aggregate {
 namespace {
 
-// This is enough for the default of max_series.
+// This size limit is enough for the default of max_series.
 constexpr size_t copied_bytes_max = 256 << 20;
 
 }  // namespace
@@ -78,7 +78,7 @@ void Copies::follow(const Owners& owners, int64_t now_ms, std::vector<std::strin
     return true;
   });
   if (std::ranges::includes(std::exchange(owners_, owners.names()), owners.names())) return;
-  // A new member continues some totals without replacing their copies, so those are dropped.
+  // A new member takes over some totals without updating their backup copies, so those are dropped.
   for (auto& [node, copy] : copies_) {
     std::string kept;
     const auto read = read_records(copy.records, [&](const Record& record, std::string_view bytes) {

@@ -16,7 +16,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// A copy consists of all parts with the same time of writing.
+// One part of a copy of a node's totals. A copy's parts have the same `written_ms`.
 struct CopyPart {
   static Result<CopyPart> decode(std::string_view message);
   std::string encode() const;
@@ -24,7 +24,7 @@ struct CopyPart {
   std::string owner;
   int64_t life = 0;  // This id changes whenever the owner has lost its totals.
   int64_t written_ms = 0;
-  int64_t expires_ms = 0;  // 0 means that the message only announces the owner's `life`.
+  int64_t expires_ms = 0;  // 0 if the message only announces the owner's id in `life`.
   std::string records = {};
   uint64_t ring_key = 0;  // See Owners::key(). Older releases leave it 0.
 };
@@ -33,7 +33,7 @@ struct CopyPart {
 class Copies {
  public:
   void take(CopyPart part, int64_t now_ms, std::vector<std::string>& released);
-  // Takes a part from a leaving node. It is only valid if this node has a copy of the same time.
+  // Adds state from a leaving node, but only if this node has a backup copy from the same time.
   void extend(const CopyPart& part);
   // Releases the copies of the nodes that own nothing any more.
   void follow(const Owners& owners, int64_t now_ms, std::vector<std::string>& released);

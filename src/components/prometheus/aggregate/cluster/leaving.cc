@@ -1,4 +1,4 @@
-// A node that leaves hands on its totals and its copies, also while another node doesn't answer.
+// A leaving node hands over its totals and backup copies, even while another node doesn't answer.
 #include "components/prometheus/aggregate/cluster/messages.h"
 #include "components/prometheus/aggregate/cluster/sharing.h"
 
@@ -35,7 +35,7 @@ const std::string* Sharing::stand_in_for(const std::string& node) const {
   return found;
 }
 
-// Hands this node's copies to others, since a paused or failed owner can't replace them.
+// Hands this node's backup copies to other nodes, as a paused or failed owner can't renew them.
 void Sharing::leave_copies(TaskGroup& calling) {
   MutexLock lock(mutex_);
   auto copies = copies_.take_all();

@@ -119,7 +119,7 @@ auto OtherRules::follow(const MemberDescriptions& members, int64_t now_ms) -> st
     member.next_query_ms = now_ms + ways_query_interval_ms;
     queries.push_back({name});
   }
-  // A member that started after our rules is removing them, and most series have never been raw.
+  // A member that started after our rules did is removing them; most series were never sent raw.
   for (Query& query : queries)
     query.since_ms = members_[query.member].rules == own_ ? INT64_MAX : since_ms_;
   std::erase_if(known_,
@@ -168,7 +168,7 @@ void OtherRules::confirm_ways(const std::string& member) {
     found->second.has_same_ways = true;
 }
 
-// Targets only move when the members change. Targets that appear later were never sent raw.
+// Targets only move when cluster members change. Later targets were never sent unaggregated.
 std::vector<MemberRules> OtherRules::list(int64_t now_ms) const {
   std::vector<MemberRules> all;
   for (const auto& [encoded, known] : known_)

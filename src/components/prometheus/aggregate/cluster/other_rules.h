@@ -13,8 +13,8 @@
 namespace alloy::prometheus::aggregate {
 
 struct MemberRules {
-  std::vector<RulePointer> rules;  // A member that lacks the component has none.
-  // The member has sent raw every series that its rules pass on, since before our rules came.
+  std::vector<RulePointer> rules;  // Empty if the node lacks this component.
+  // The member has sent all that its rules pass on unaggregated, since before our rules came.
   bool have_sent_raw = false;
 
   bool operator==(const MemberRules&) const = default;
@@ -29,7 +29,7 @@ class OtherRules {
   };
 
   void set_own(std::span<const RuleArguments> rules, int64_t now_ms);
-  // Reads what the members announce. Returns the queries that are open.
+  // Reads the rules that cluster members announce. Returns the queries that still need an answer.
   std::vector<Query> follow(const MemberDescriptions& members, int64_t now_ms);
   void confirm_ways(const std::string& member);
 
@@ -57,7 +57,7 @@ class OtherRules {
 
   // This node's rules, identified by their encoded arguments.
   std::string own_;
-  int64_t since_ms_ = 0;  // When the first node got this node's rules.
+  int64_t since_ms_ = 0;  // When any node first got the rules that this node has.
   std::map<std::string, Known, std::less<>> known_;
   std::map<std::string, Member> members_;
   std::vector<std::string> names_;

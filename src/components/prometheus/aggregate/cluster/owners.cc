@@ -10,7 +10,7 @@ bool Owners::follow(const cluster::Ring& ring, const std::string& self, SteadyTi
     return unconfirmed_.empty() &&
            std::erase_if(former_, [&](const Former& former) { return former.until <= now; }) > 0;
   }
-  // Before the first view, and before anybody takes part, some other node may have had any total.
+  // Until the membership is known and has participants, another node may have owned any total.
   constexpr size_t former_rings_max = 16;
   const bool is_unknown = is_first || ring_.names().empty() || former_.size() >= former_rings_max;
   if (is_unknown) former_.clear();

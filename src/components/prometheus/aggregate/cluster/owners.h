@@ -10,7 +10,7 @@
 
 namespace alloy::prometheus::aggregate {
 
-// By default, this node owns everything.
+// A default-constructed object makes this node the owner of all aggregation results.
 class Owners {
  public:
   // A new owner waits at least this long for the totals of the former one before it counts samples.
@@ -41,7 +41,7 @@ class Owners {
 
   const std::string* other_owner(const cluster::Ring& ring, uint64_t key) const;
 
-  std::string self_;  // Empty until the first view.
+  std::string self_;  // This node's name; empty until the cluster is first seen.
   cluster::Ring ring_;
   std::vector<Former> former_;
   std::set<std::string> unconfirmed_;

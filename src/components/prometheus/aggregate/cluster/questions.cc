@@ -27,11 +27,12 @@ Task<> Sharing::ask_who_goes_on() {
     if (node != cluster_.view()->self) calling.spawn(ask_for_component(node));
   co_await calling.join();
   aggregator_.set_raw_members(has_raw_members());
-  // A member that says it lacks the component can't have taken over, unlike one that has vanished.
+  // A member without the component can't have taken over the totals, but a vanished one may have.
   if (!workers_.has_peers() && !workers_.lacking().empty()) has_left_peers_ = false;
 }
 
-// Every release with this component accepts an empty message. `twin_id_` identifies the rules.
+// Probes a node with empty messages, which every release with this component accepts. `twin_id_`
+// identifies the rules.
 Task<> Sharing::ask_for_component(std::string node) {
   const auto taken = co_await calls_.send(node, component_.global_id(), "");
   using enum Workers::Answer;
@@ -67,7 +68,7 @@ void Sharing::follow_rules(TaskGroup& calling) {
   aggregator_.set_other_rules(applied_rules_);
 }
 
-// Rules are announced even without clustering, or others would think this node sends all raw.
+// Rules are announced even without clustering, or peers would assume this node aggregates nothing.
 void Sharing::announce_rules() { offer_ = offer_work(component_, other_rules_.describe()); }
 
 Task<> Sharing::ask_for_ways(std::string node, std::string query) {
@@ -77,7 +78,7 @@ Task<> Sharing::ask_for_ways(std::string node, std::string query) {
 
 // A node whose release doesn't know this request gets the usual handover time instead.
 Task<> Sharing::ask_for_handover(std::string node) {
-  // If this node has lost its totals without leaving the ring, the greeting brings copies back.
+  // If this node lost its totals without leaving the ring, this message brings the backups back.
   const CopyPart greeting{.owner = cluster_.view()->self, .life = life_, .ring_key = owners_.key()};
   auto confirmed = co_await calls_.send(node, component_.global_id() + std::string(copy_suffix),
                                         greeting.encode());
@@ -92,8 +93,8 @@ Task<> Sharing::ask_for_handover(std::string node) {
   }
 }
 
-// A node that is paused or can't be reached brings no samples, although its targets go on. That
-// must be known before they are overdue, or the sums would lack them.
+// A paused or unreachable node forwards no samples, although its targets still run. That must be
+// detected before the samples are overdue, or the sums would lack them.
 void Sharing::watch_workers(TaskGroup& calling) {
   const SteadyTime now = component_.clock.steady();
   std::erase_if(unanswered_since_, [this](const auto& entry) {

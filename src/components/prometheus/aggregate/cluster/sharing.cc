@@ -11,7 +11,7 @@ namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr Duration round_interval = 500ms;
-// A node that is cut off sends nothing for twice the default interval at which nodes rejoin.
+// A disconnected node stays silent this long: twice the default interval for rejoining.
 constexpr Duration silence_time = 2min;
 // Beyond this, the oldest samples are dropped. A counter's next sample makes up for them.
 constexpr size_t waiting_bytes_max = 128 << 20;
@@ -24,7 +24,7 @@ size_t bytes_of(const std::deque<std::string>& texts) {
 
 }  // namespace
 
-// Says where the records of one round go.
+// Holds the routing of records to nodes for one round of sending.
 struct Sharing::Round {
   int64_t now_s = 0;
   size_t excess_bytes = 0;
@@ -155,7 +155,7 @@ bool Sharing::follow_isolation(const ClusterView& view) {
     cut_off_nodes_ = view.ring.names();
     forget_totals();
     owners_ = {};  // Other nodes have owned our results meanwhile, and must hand them over.
-    // It takes the nodes a moment to find out that both of them run the singleton.
+    // After a network split, two nodes need a moment to notice that both run the singleton.
     if (mode_ == Mode::singleton && !cut_off_since_) held_until_ = now + Owners::handover_time;
   }
   std::erase_if(cut_off_nodes_, [&](const std::string& name) {
@@ -243,7 +243,7 @@ Sharing::Deposit Sharing::divide_state(std::string_view state) {
   const auto former = std::exchange(unsure_until_ms_, {});
   for (const std::string& node : workers_.ring().names()) {
     if (node == deposit.head.owner) continue;
-    // A node that has missed a copy only gets empty copies, or each sending would wait for it.
+    // A node that missed a state backup only gets empty ones, or every send would wait for it.
     const auto missed = former.find(node);
     unsure_until_ms_[node] = missed == former.end() ? deposit.head.expires_ms : missed->second;
     if (missed == former.end()) deposit.unsent[node] = shares[node].take();
@@ -336,7 +336,7 @@ Result<> Sharing::confirm_twin(std::string_view node) {
 Result<> Sharing::take_copy(std::string_view message) {
   TRY(CopyPart part, CopyPart::decode(message));
   const MutexLock lock(mutex_);
-  // Two nodes that have lost contact would both keep sending if a third accepted both their copies.
+  // Refuse backups from a node with other members, or two nodes that lost contact would both send.
   if (part.ring_key != 0 && part.ring_key != ring_key_) return fail("it knows other members");
   if (part.expires_ms != 0 && !handed_over_.contains(part.owner))
     return fail("the totals haven't been handed over yet");
@@ -344,7 +344,7 @@ Result<> Sharing::take_copy(std::string_view message) {
   return {};
 }
 
-// Totals go in front of the samples that continue them.
+// Totals are queued for their new owner ahead of the samples that continue them.
 void Sharing::set_owners(Owners owners) {
   owners_ = std::move(owners);
   heirs_.reset();
@@ -360,7 +360,7 @@ void Sharing::set_owners(Owners owners) {
 void Sharing::distribute(TaskGroup& sending) {
   {
     const MutexLock lock(mutex_);
-    // The totals' owners go on without us.
+    // Other nodes continue the totals without this one, so its copies are dropped.
     if (owners_.names().empty()) copies_.drop_all(now_ms());
     copies_.follow(owners_, now_ms(), received_);
     std::erase_if(handed_over_, [this](const std::string& node) {
@@ -416,7 +416,7 @@ void Sharing::route(const Record& record, std::string_view bytes, Round& round) 
   }
   const bool is_sample = !record.progress && !record.inputs.empty();
   const auto waited = (is_sample ? round.now_s - record.inputs.front().reading.arrived_s : 0) * 1s;
-  // An owner that gets no confirmation waits, instead of closing intervals without these samples.
+  // The owner gets no handover confirmation, so it won't close intervals without these samples.
   if (owner != nullptr && (record.progress || waited > Owners::handover_time))
     round.nodes_with_arrears.insert(*owner);
   // The nodes that we are cut off from may be counting the same samples.
@@ -431,7 +431,7 @@ void Sharing::route(const Record& record, std::string_view bytes, Round& round) 
     dropped_.add(static_cast<double>(record.inputs.size()));
   } else {
     if (owner == nullptr) round.keeps_samples = true;
-    // A node that leaves can't wait for the owner.
+    // A node that is leaving the cluster can't wait for a slow owner, so it uses a substitute.
     if (owner != nullptr && round.stand_in != nullptr && is_slow(*owner)) owner = round.stand_in;
     const bool must_wait = owner == nullptr || is_slow(*owner);
     (must_wait ? round.staying : round.leaving[*owner]).add(record, bytes);

@@ -24,8 +24,8 @@ namespace alloy::prometheus::aggregate {
 class Sharing {
  public:
   enum class Mode : uint8_t {
-    off,        // The results are this node's own.
-    singleton,  // The results are here now, but may move to another node.
+    off,        // This node alone computes its results.
+    singleton,  // This node has the results now, but they may move to another.
     clustered,
   };
 
@@ -63,7 +63,7 @@ class Sharing {
   bool is_last_writer() const;
   bool has_other_members() const { return cluster_.view()->ring.names().size() > 1; }
   bool has_raw_members() const { return workers_.has_answer(Workers::Answer::lacks_component); }
-  // Tells whether this node's targets go to a member that has taken over none of its results.
+  // Tells whether this node's targets go to a member that has taken over none of its aggregates.
   bool leaves_targets_to_strangers() const;
   // Returns why samples were held up or dropped since the last call, or an empty text.
   std::string take_problem();
@@ -73,7 +73,7 @@ class Sharing {
   struct Deposit;
   // After a longer pause, the others may have taken this node for dead.
   static constexpr Duration pause_max = 10s;
-  // This limit is longer than a handover plus one unanswered call.
+  // The longest wait that is still healthy; it exceeds a handover plus one unanswered call.
   static constexpr Duration healthy_wait_max = 20s;
   static constexpr std::string_view handover_suffix = "/handover";
   static constexpr std::string_view copy_suffix = "/copy";
@@ -120,7 +120,7 @@ class Sharing {
   Mode mode_ = Mode::off;
   Duration stale_after_{};
   Duration copy_lifetime_{};
-  std::string twin_id_;  // All components with the same rules answer to this id.
+  std::string twin_id_;  // The cluster call id shared by all components with the same rules.
   int64_t life_ = now_ms();
   uint64_t adoptions_ = 0;
   // For each node that hasn't taken its latest copy, the time at which its older copies expire.
@@ -130,20 +130,20 @@ class Sharing {
   std::vector<MemberRules> applied_rules_;  // The rules last given to the aggregator.
   Cluster::Subscription offer_;
   Owners owners_;
-  std::optional<Owners> heirs_;  // The owners without this node.
-  WallTime awake_;               // When the program was last seen to run.
+  std::optional<Owners> heirs_;  // Who would own the results if this node left.
+  WallTime awake_;               // When the process last ran, to detect pauses.
   SteadyTime held_until_{};      // After a pause, a singleton waits until this time.
   std::optional<SteadyTime> cut_off_since_;
   SteadyTime peers_seen_ = SteadyTime::min();
   bool has_left_peers_ = false;
-  bool has_kept_samples_ = false;  // In the last round, samples waited for a handover.
-  bool is_held_ = false;           // No result is counted or sent here.
+  bool has_kept_samples_ = false;  // In the last exchange, samples were held for a handover.
+  bool is_held_ = false;           // This node neither aggregates nor sends results.
   std::string node_label_;
-  std::vector<std::string> cut_off_nodes_;  // The nodes on this side since the split.
+  std::vector<std::string> cut_off_nodes_;  // The nodes on our side of a network split.
   std::deque<std::string> waiting_;         // Batches of encoded records, the oldest first.
   // True if the node is being sent totals or overdue samples.
   std::map<std::string, bool> busy_nodes_;
-  std::set<std::string> failed_nodes_;  // Nodes that didn't take their last records.
+  std::set<std::string> failed_nodes_;  // Nodes to which the last send failed.
   std::set<std::string> asked_nodes_;
   std::set<std::string> watched_nodes_;  // Nodes with a pending ask_for_answer().
   std::map<std::string, SteadyTime> unanswered_since_;
@@ -157,7 +157,7 @@ class Sharing {
   Mutex mutex_;
   std::vector<std::string> received_ GUARDED_BY(mutex_);
   std::set<std::string, std::less<>> lacking_ GUARDED_BY(mutex_);  // Nodes without this component.
-  // Owners that have asked for a twin component.
+  // Owner nodes that have asked for a component with the same rules under another name.
   std::set<std::string> doubted_ GUARDED_BY(mutex_);
   uint64_t ring_key_ GUARDED_BY(mutex_) = 0;
   Copies copies_ GUARDED_BY(mutex_);

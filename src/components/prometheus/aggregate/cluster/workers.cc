@@ -22,8 +22,8 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
   self_ = view.self;
   const bool is_newcomer = !takes_part_ || is_cut_off();
   for (const std::string& name : members_ring_.names()) {
-    // Members that were there before this node keep their results until they say otherwise. A new
-    // member gets none until it has answered.
+    // Members that joined before this node keep aggregating their series until they say otherwise.
+    // A new member is assigned none until it has answered.
     if (name != self_)
       members_.try_emplace(name, Member{.is_worker = is_newcomer, .came_at = clock.steady()});
   }
@@ -37,7 +37,7 @@ void Workers::follow(const ClusterView& view, const Clock& clock) {
                 [&](const auto& member) { return !has_node(members_ring_, member.first); });
   if (!members_.empty() || view.has_had_peers) past_ = Past::unknown;
   is_stranded_ = view.is_cut_off && !view.has_had_peers && past_ == Past::unknown;
-  // The other side of a split only matters if it has workers, since only they send results.
+  // Nodes cut off by a network split only matter if some are workers, as only those send results.
   is_split_off_ = view.is_cut_off && view.has_had_peers &&
                   (is_split_off_ || are_all_workers_ || clock.steady() < misses_worker_until_);
 }

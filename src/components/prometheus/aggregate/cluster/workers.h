@@ -21,7 +21,7 @@ class Workers {
   void follow(const ClusterView& view, const Clock& clock);
   void note_answer(const std::string& member, Answer answer);
   void ask_again(const std::string& member);
-  // A singleton may run on any member later, so all members can count as workers.
+  // A singleton component may later run on any node, so all nodes can count as workers.
   void take_all_for_workers(bool are_all) { are_all_workers_ = are_all; }
   // Returns the members whose answer is missing or may have changed.
   std::vector<std::string> members_to_ask(SteadyTime now);
@@ -41,7 +41,7 @@ class Workers {
   // Tells whether this node only presumes to be cut off: it knows no peers and failed to join.
   bool is_stranded() const { return is_stranded_; }
   bool has_answer(Answer answer) const;
-  // Tells whether some member may send raw what this node would count.
+  // Tells whether some member may send series unaggregated that this node would aggregate.
   bool is_mixed() const {
     return has_answer(Answer::lacks_component) || has_answer(Answer::has_other_rules);
   }

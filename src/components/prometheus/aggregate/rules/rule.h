@@ -14,7 +14,7 @@ namespace alloy::prometheus::aggregate {
 enum class Kind : uint8_t { unknown = 0, counter = 1, gauge = 2 };
 
 Kind kind_of(FamilyType type);
-// Returns what the label __type__ says.
+// Returns the metric type that the label __type__ names.
 Kind labelled_kind(std::span<const Label> labels);
 // Guesses the type from the suffix of the metric's name. Never returns `unknown`.
 Kind guess_kind(std::span<const Label> labels);
@@ -25,7 +25,7 @@ struct Output {
   Function function = sum;
   double rank = 0;  // The quantile, between 0 and 1.
 
-  // Turns the labels of a result into those of this output.
+  // Turns an aggregated series' labels into those of this output function, such as the sum.
   void rename(LabelBuilder& labels) const;
 };
 
@@ -45,13 +45,13 @@ struct Rule {
   SeriesSelector selector;
   Grouping grouping;
   Kind kind = Kind::unknown;
-  std::vector<Output> outputs;  // Never empty. The quantiles come last.
-  // The type and the outputs as they travel in records, so that an owner needn't have the rule.
+  std::vector<Output> outputs;  // The rule's outputs: at least one, with quantiles last.
+  // The metric type and the outputs, encoded so that a result's owner node needn't have the rule.
   std::string recipe;
   std::string prefix;
   bool keeps_input = false;
   bool ends_input = false;
-  bool keeps_name = false;  // One of its outputs has the name of the input.
+  bool keeps_name = false;  // One of the rule's outputs has the input's metric name.
 };
 
 using RulePointer = std::shared_ptr<const Rule>;

@@ -142,7 +142,7 @@ void add_listings(std::string_view pattern, std::vector<Listing>& listings) {
   if (alternatives.size() == 1) {
     for (const std::string& text : alternatives.front()) listings.push_back({{text}, true});
   } else {
-    // The longest text is usually the rarest, unless it is a suffix such as _total.
+    // A pattern's longest literal is usually its rarest, unless it is a suffix such as _total.
     Listing longest{.is_anywhere = true};
     Listing first{.is_anywhere = true};
     for (const std::vector<std::string>& texts : alternatives) {
@@ -169,7 +169,8 @@ std::vector<Listing> listings_of(Matcher matcher) {
   return listings;
 }
 
-// Each listing comes with its label. A label that only has to exist is listed under the empty text.
+// Returns the index entries of a selector, each with its label. A label that only has to exist is
+// listed under the empty text.
 std::vector<std::pair<std::string_view, Listing>> listings_of(const SeriesSelector& selector) {
   std::vector<std::pair<std::string_view, Listing>> listings;
   bool has_name_pattern = false;
@@ -178,7 +179,7 @@ std::vector<std::pair<std::string_view, Listing>> listings_of(const SeriesSelect
       listings.emplace_back(matcher.label, std::move(listing));
     if (matcher.label == metric_name_label && matcher.expression) has_name_pattern = true;
   }
-  // A rule with a name pattern is better left unlisted: those rules are filtered once per name.
+  // A rule with a name pattern isn't indexed, since such rules are filtered once per metric name.
   if (listings.empty() && has_name_pattern) return {};
   for (const Matcher& matcher : selector.matchers()) {
     if (matcher.label != metric_name_label && !matcher.accepts(""))
@@ -235,8 +236,8 @@ RuleIndex::RuleIndex(std::vector<RulePointer> rules, Purpose purpose) : rules_(s
   find_conditions();
 }
 
-// A rule is indexed under the text with the fewest other rules, so rules that share a name or a
-// prefix are told apart by another text.
+// Of a selector's literal strings, the one that the fewest other rules use is its index key. This
+// separates rules that share a metric name or a prefix.
 void RuleIndex::add(size_t position, Purpose purpose) {
   Beginnings* best = nullptr;
   Listing best_listing;
@@ -244,7 +245,7 @@ void RuleIndex::add(size_t position, Purpose purpose) {
   for (auto& [label, listing] : listings_of(rules_[position]->selector)) {
     if (purpose == Purpose::results && !rules_[position]->grouping.keeps(label)) continue;
     Beginnings& listed = by_label_[std::string(label)];
-    // The shortest list comes first, since rules may share one of their alternatives.
+    // Prefer the label with the shortest list of rules, since rules may share an alternative value.
     std::vector<size_t> sizes;
     for (const std::string& text : listing.texts) sizes.push_back(listed.rules[text].size());
     // Far more series have a label at all than have one particular value of it.

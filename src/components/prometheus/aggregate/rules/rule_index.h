@@ -15,7 +15,8 @@ namespace alloy::prometheus::aggregate {
 // when one rule fails, all rules with the failed condition are skipped. Not thread-safe.
 class RuleIndex {
  public:
-  // An index for results lists a rule only under labels that it keeps. It answers may_produce().
+  // An index of `results` serves may_produce(), and lists a rule only under labels that the rule
+  // keeps.
   enum class Purpose : uint8_t { inputs, results };
 
   RuleIndex() = default;
@@ -34,16 +35,16 @@ class RuleIndex {
 
  private:
   struct Beginnings {
-    std::map<size_t, bool> lengths;  // True for a length whose texts may stand anywhere.
+    std::map<size_t, bool> lengths;  // Literal length -> true if it may occur anywhere in a value.
     std::map<std::string, std::vector<size_t>, std::less<>> rules;
   };
 
-  // A matcher, or some alternatives of a negative pattern, that several rules have.
+  // A label matcher, or part of a negated pattern, that several rules share.
   struct Condition {
     LogSelector::Matcher matcher;  // Its pattern is compiled when it is first needed.
     std::vector<size_t> rules;
   };
-  // What is known about one series. The indexes are the positions of rules and conditions.
+  // The match results for one series, indexed by the positions of rules and conditions.
   struct Findings {
     std::vector<bool> is_excluded;
     std::vector<bool> is_asked;

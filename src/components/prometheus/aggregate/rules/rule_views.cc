@@ -18,7 +18,8 @@ constexpr size_t results_shown_max = 20;
 // The groups of one rule that have the same name.
 struct ViewedMetric {
   MetricView view;
-  std::vector<std::pair<const Group*, uint32_t>> sent;  // The first groups, with live input counts.
+  // The groups to show, with live input counts.
+  std::vector<std::pair<const Group*, uint32_t>> sent;
 
   void add(const Group& group, uint32_t inputs, int64_t now_ms) {
     if (view.results++ == 0 || group.is_doubtful()) describe_type(group);

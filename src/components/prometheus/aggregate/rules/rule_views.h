@@ -75,7 +75,7 @@ struct RuleView {
   }
 };
 
-// `matched` has the keys of the rules that have got a series.
+// `matched` has the keys of the rules that have matched at least one series.
 std::vector<RuleView> view_rules(Table& table, const std::unordered_set<uint64_t>& matched,
                                  int64_t now_ms);
 

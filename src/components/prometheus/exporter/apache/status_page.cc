@@ -51,7 +51,7 @@ constexpr std::array metrics = {
           MetricType::counter},
 };
 
-// Lines that are one sample each.
+// Describes a line of the status page that becomes one sample.
 struct Line {
   std::string_view key;
   std::string_view metric;
@@ -125,7 +125,8 @@ class Reader {
   Result<> set_of_worker(std::string_view name, double value, MetricLabels labels);
 
   MetricFamilies& out_;
-  std::map<std::pair<std::string_view, MetricLabels>, size_t> places_;  // Indices within families.
+  // Each series' index in its family.
+  std::map<std::pair<std::string_view, MetricLabels>, size_t> places_;
   std::string version_ = "UNKNOWN";
   std::string mpm_ = "UNKNOWN";
   std::string balancer_ = "UNKNOWN";

@@ -26,7 +26,7 @@ namespace alloy::prometheus::exporter_azure {
 namespace {
 
 constexpr size_t requests_at_once_max = 10;
-constexpr size_t metrics_at_once_max = 20;  // Azure's limit for a request.
+constexpr size_t metrics_at_once_max = 20;  // Azure allows this many metrics per request.
 
 // The API of a cloud, and the audience of its tokens.
 struct Cloud {
@@ -42,7 +42,7 @@ Result<Cloud> find_cloud(std::string_view name) {
   if (cloud == "azurechinacloud") return plain("https://management.chinacloudapi.cn");
   if (cloud == "azuregovernmentcloud" || cloud == "azureusgovernmentcloud")
     return plain("https://management.usgovcloudapi.net");
-  // A misspelling is accepted too.
+  // The misspelling "azurepprivatecloud" is accepted too.
   if (cloud != "azureprivatecloud" && cloud != "azurepprivatecloud")
     return fail("unknown azure_cloud_environment " + quote(name));
   const char* text = std::getenv("AZURE_CLOUD_CONFIG");

@@ -110,7 +110,7 @@ bool is_secret(std::string_view parent, const YamlMember& member) {
 // Formats YAML in block style, with "<secret>" instead of confidential values. `name` is the node's
 // key in the mapping around it.
 void write_node(const YamlNode& node, size_t depth, std::string_view name, std::string& out) {
-  // No valid module is deeper, and the blanks of an invalid one would multiply its size.
+  // No valid module is nested deeper, and indenting an invalid one would multiply its size.
   constexpr size_t depth_max = 12;
   if (depth > depth_max) return;
   const std::string indent(2 * depth, ' ');

@@ -57,7 +57,7 @@ struct Probe {
     say(LogLevel::error, m, f);
   }
 
-  // Sets a gauge; its help is in the table of all metrics.
+  // Sets a gauge. Its help text comes from the table of all metrics.
   void set(std::string_view name, double value, MetricLabels labels = {});
   // Adds the duration to a metric with the label `phase`.
   void add_phase(std::string_view name, std::string_view phase, Duration duration);

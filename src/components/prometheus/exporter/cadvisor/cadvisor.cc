@@ -187,7 +187,7 @@ Task<Result<>> Cadvisor::collect(Scrape scrape, Metrics* out) {
   struct Found {
     std::string mounts;
     std::optional<GroupFiles> files;
-    std::vector<std::pair<std::string, std::string>> groups;  // Group names and container ids.
+    std::vector<std::pair<std::string, std::string>> groups;  // Cgroup names, container ids.
   };
   const Found found = co_await run_blocking(blocking_, [this] {
     Found result{.mounts = read_text("/proc/self/mounts").value_or("")};
@@ -205,7 +205,7 @@ Task<Result<>> Cadvisor::collect(Scrape scrape, Metrics* out) {
   co_await run_blocking(blocking_, [&] {
     for (const auto& [group, id] : found.groups) {
       const auto container = containers.find(id);
-      // Unknown control groups of engines are treated like others.
+      // A cgroup whose container the engine doesn't know is treated like any other cgroup.
       add_group(*found.files, group, container == containers.end() ? nullptr : &container->second,
                 found.mounts, *out);
     }

@@ -20,12 +20,12 @@ struct Container {
   std::string image;
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> environment;
-  double started = 0;       // Unix seconds.
+  double started = 0;       // The start time in Unix seconds.
   std::string process;      // The first process's pid; empty if unknown or not visible.
-  bool has_network = true;  // False if it shares the network of another container.
+  bool has_network = true;  // False if the container uses another container's network.
   bool has_health_check = false;
   bool is_healthy = false;
-  bool lowers_variables = false;  // Docker's variables become lower-case labels.
+  bool lowers_variables = false;  // Docker's environment variables become lower-case labels.
 };
 
 struct EngineOptions {

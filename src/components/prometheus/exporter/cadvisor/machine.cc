@@ -112,7 +112,7 @@ void Machine::add_caches(const std::string& node, const std::string& core, const
     std::string size = attribute(folder + "/size");  // A size such as "32K".
     const double unit = size.ends_with('M') ? 1 << 20 : size.ends_with('K') ? 1 << 10 : 1;
     if (unit > 1) size.pop_back();
-    // The last level belongs to the node, not to a core.
+    // The L3 cache belongs to the NUMA node, not to a core.
     gauge("machine_cpu_cache_capacity_bytes",
           "Cache size in bytes assigned to NUMA node and CPU core.",
           {{"core_id", level == "3" ? "" : core},
@@ -134,7 +134,7 @@ void Machine::add_node(const std::string& node, const std::string& folder) {
             });
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator(folder + "/hugepages", error)) {
-    const std::string name = entry.path().filename();  // Like "hugepages-2048kB".
+    const std::string name = entry.path().filename();  // The name is like "hugepages-2048kB".
     const size_t dash = name.find('-');
     if (dash == name.npos || !name.ends_with("kB")) continue;
     const std::string size = name.substr(dash + 1, name.size() - dash - 3);
@@ -148,7 +148,7 @@ void Machine::add_node(const std::string& node, const std::string& folder) {
     gauge("machine_node_distance", "Distance between NUMA node and target NUMA node.",
           {{"node_id", node}, {"target_node_id", std::to_string(target++)}},
           to_number(distance).value_or(0));
-  std::map<std::string, std::vector<int>> threads;  // Keyed by core.
+  std::map<std::string, std::vector<int>> threads;  // CPU numbers by core id.
   std::set<std::string> caches;
   for (const auto& [number, cpu] : find_processors(folder)) {
     const std::string core = attribute(cpu + "/topology/core_id");

@@ -16,7 +16,7 @@ struct Group {
   const GroupFiles& files;
   const MetricSet& set;
   std::string name;               // For example, "/system.slice".
-  std::vector<LabelView> labels;  // The labels of all its series.
+  std::vector<LabelView> labels;  // The labels of all series of this cgroup.
 
   bool is_root() const { return name == "/"; }
   std::vector<LabelView> with(std::initializer_list<LabelView> more) const {
@@ -31,9 +31,9 @@ void add_resources(const Group& group, Metrics& out);
 void add_limits(const Group& group, Metrics& out);
 // Reads and writes of disks.
 void add_disk_traffic(const Group& group, Metrics& out);
-// Files, threads, states and waiting of its processes.
+// Adds metrics on the open files, threads, states and wait times of a cgroup's processes.
 void add_processes(const Group& group, Metrics& out);
-// Adds the network that a process sees.
+// Adds the network statistics as seen by the given process.
 void add_network(const Group& group, const std::string& process, Metrics& out);
 
 // Reads /proc/diskstats once and finds the operations of single disks in it.
@@ -45,7 +45,8 @@ class DiskTable {
   const std::vector<double>* find(const std::string& device, dev_t number) const;
 
  private:
-  std::map<std::string, std::vector<double>, std::less<>> disks_;  // Keyed by both name and number.
+  // Keyed by both device name and number.
+  std::map<std::string, std::vector<double>, std::less<>> disks_;
 };
 
 // The machine's file systems, which count as the root group's.

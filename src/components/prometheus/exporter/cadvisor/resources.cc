@@ -107,7 +107,7 @@ std::optional<Memory> read_memory_unified(const Group& group) {
   memory.all_major_faults = memory.major_faults;
   if (group.is_root()) {  // The root group has no memory files.
     const Table machine = read_memory_information();
-    memory.usage = memory.resident + memory.cache;  // As cgroup v1 counts it.
+    memory.usage = memory.resident + memory.cache;  // This is how cgroup v1 defines usage.
     memory.swap = value_of(machine, "SwapTotal") - value_of(machine, "SwapFree");
     return memory;
   }
@@ -192,8 +192,8 @@ void add_out_of_memory(const Group& group, Metrics& out) {
           value_of(table, "oom_kill"));
 }
 
-// Adds the time that work has waited for resources. With the first version, it is only known for
-// the whole machine.
+// Adds the time that work has waited for resources (PSI). With cgroup v1, it is only known for the
+// whole machine.
 void add_pressure(const Group& group, Metrics& out) {
   struct Resource {
     std::string_view name;

@@ -52,7 +52,7 @@ struct Metric {
 struct Query {
   Metric metric;
   std::string statistic;
-  int64_t period = 300;  // In seconds.
+  int64_t period = 300;  // The aggregation period in seconds.
 };
 
 struct Point {

@@ -44,8 +44,8 @@ struct CborValue {
   enum class Kind : uint8_t { null, boolean, number, text, array, map };
 
   Kind kind = Kind::null;
-  double number = 0;                // Also holds booleans and times.
-  std::string text;                 // Also holds byte strings.
+  double number = 0;                // The number; also used for booleans and times.
+  std::string text;                 // The string; also used for byte strings.
   std::vector<CborValue> elements;  // In a map, names and values alternate.
 
   // A member of a map; null if it isn't there.

@@ -141,7 +141,7 @@ Task<Result<>> Collection::read_static(const void* job, Place place, SeriesWrite
                                               window.end, stop));
     for (const std::string& statistic : metric.statistics) {
       const auto point = points.find(statistic);
-      if (point == points.end()) continue;  // As in Grafana Alloy, even with nil_to_zero.
+      if (point == points.end()) continue;  // Grafana Alloy skips it too, despite nil_to_zero.
       out->add(metric_name(fixed.name_space, metric.name, statistic), series, point->second.value,
                metric.add_cloudwatch_timestamp.value_or(false) ? point->second.seconds * 1000 : 0);
     }

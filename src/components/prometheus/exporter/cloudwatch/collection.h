@@ -24,8 +24,8 @@ class Collection {
     Api* api = nullptr;
     Account account;
     const JobArguments* job = nullptr;
-    std::optional<bool> adds_time;  // The job's own setting, if any.
-    std::string name;  // The name for its series; for discovered ones, that of the resource.
+    std::optional<bool> adds_time;  // The job's timestamp setting, if any.
+    std::string name;  // The `name` label of its series; for a discovered resource, the resource's.
   };
   // One value to get, and the series that it becomes.
   struct Wanted {

@@ -5,7 +5,7 @@
 namespace alloy::prometheus::exporter_cloudwatch {
 namespace {
 
-// IAM is in one region of each partition, for all others.
+// IAM has a single endpoint for all regions of an AWS partition.
 ServicePlace place_of_iam(std::string_view region, bool uses_fips) {
   if (region.starts_with("cn-"))
     return {.url = "https://iam.cn-north-1.amazonaws.com.cn", .region = "cn-north-1"};
@@ -23,7 +23,7 @@ ServicePlace find_place(std::string_view service, std::string_view region, bool 
   std::string url = aws::service_url(service, region, variable);
   if (url != usual) return {.url = std::move(url), .region = std::string(region)};
   if (service == "iam") return place_of_iam(region, uses_fips);
-  // AWS has no such endpoints for resources by tag and for scaling groups.
+  // AWS has no FIPS endpoints for its tagging and autoscaling services.
   const bool has_fips = service != "tagging" && service != "autoscaling";
   if (uses_fips && has_fips) url = "https://" + aws::fips_host(service, region);
   return {.url = std::move(url), .region = std::string(region)};

@@ -9,7 +9,7 @@
 namespace alloy::prometheus::exporter_cloudwatch {
 
 struct ServicePlace {
-  std::string url;     // The URL has no trailing slash.
+  std::string url;     // The service's URL, without a trailing slash.
   std::string region;  // The region for signing requests.
 };
 

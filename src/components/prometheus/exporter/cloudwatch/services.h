@@ -13,7 +13,7 @@ namespace alloy::prometheus::exporter_cloudwatch {
 struct Service {
   std::string_view metrics;         // The namespace of its metrics: "AWS/SQS".
   std::string_view alias;           // A short name such as "sqs".
-  std::string_view resources = {};  // Types to ask for, between blanks: "rds:db rds:cluster".
+  std::string_view resources = {};  // Resource types, such as "rds:db rds:cluster".
   // The formats of resource names, separated by "|". {Name} is the value of a dimension. See
   // services.cc.
   std::string_view names = {};
@@ -49,7 +49,7 @@ class Association {
     const Resource* resource;
   };
   std::vector<std::vector<std::string>> shapes_;  // The names of dimensions that occur together.
-  std::vector<Entry> entries_;                    // Those with the most dimensions come first.
+  std::vector<Entry> entries_;  // Sorted by their number of dimensions, descending.
 };
 
 }  // namespace alloy::prometheus::exporter_cloudwatch

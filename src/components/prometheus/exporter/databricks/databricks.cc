@@ -82,7 +82,7 @@ Task<Result<>> Databricks::collect(Scrape scrape, Metrics* out) {
   std::vector<sql::Query> asked(queries().begin(), queries().end());
   if (arguments_.collect_task_retries)
     asked.insert(asked.end(), queries_about_tasks().begin(), queries_about_tasks().end());
-  std::map<std::string_view, bool> worked;  // Keyed by the queries' subject.
+  std::map<std::string_view, bool> worked;  // Whether the queries succeeded, by subject.
   std::map<std::string_view, bool> stages = {
       {"billing_cost", true}, {"billing_dbus", true}, {"price_changes", true}};
   bool is_up = false;

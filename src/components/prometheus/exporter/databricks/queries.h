@@ -13,7 +13,7 @@ std::span<const sql::Query> queries();
 // Returns the queries about every task of every job, which can yield very many rows.
 std::span<const sql::Query> queries_about_tasks();
 
-// The statement of a query about the last `window` seconds. Jobs should take at most `limit`.
+// Returns a query's SQL for the last `window` seconds. `limit` is a job's allowed duration.
 std::string statement(const sql::Query& query, int64_t window, int64_t limit);
 
 }  // namespace alloy::prometheus::exporter_databricks

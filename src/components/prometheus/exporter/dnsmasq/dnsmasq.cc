@@ -129,7 +129,7 @@ void add_leases(std::string_view text, bool with_each, Metrics& out) {
   for (const std::string_view line : split(text, '\n')) {
     const auto words = split(trim(line), ' ');
     const auto expiry = words.size() == 5 ? parse_integer(words[0]) : std::nullopt;
-    if (!expiry) continue;  // "duid …" names the server.
+    if (!expiry) continue;  // Skips the "duid …" line, which identifies the server.
     ++count;
     if (with_each)
       out.gauge("dnsmasq_lease_expiry", "Expiry time for active DHCP leases",

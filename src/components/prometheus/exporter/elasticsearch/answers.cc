@@ -126,8 +126,8 @@ void add_disks(JsonNode node, LabelViews labels, Metrics& out) {
                with(labels, {{"device", device["device_name"].text()}}), out);
 }
 
-// Nodes say what they are for; those before version 5 do so in their attributes. A node without an
-// HTTP server is no client.
+// Nodes report their roles; before version 5 they do so in their attributes. A node without an HTTP
+// server isn't a client node.
 std::map<std::string_view, bool> roles_of(JsonNode node) {
   std::map<std::string_view, bool> roles = {
       {"client", true}, {"data", false}, {"ingest", false}, {"master", false}};

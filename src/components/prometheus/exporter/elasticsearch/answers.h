@@ -8,7 +8,8 @@
 
 namespace alloy::prometheus::exporter_elasticsearch {
 
-// A number in an answer. Milliseconds become seconds unless the name says them.
+// A numeric field of a response. Milliseconds become seconds unless the metric's name has that
+// unit.
 struct Field {
   std::string_view path;  // A JSON path such as "indices.docs.count".
   std::string_view name;  // The name after "elasticsearch_", or after a common prefix.

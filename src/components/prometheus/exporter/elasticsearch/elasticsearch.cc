@@ -154,7 +154,7 @@ class Elasticsearch final : public MetricsSource {
     url.password.reset();
     return url.to_string();
   }
-  // One request of a section.
+  // Sends one API request for a section (a group of metrics).
   Task<Result<JsonDocument>> ask(Scrape scrape, SectionNumber section, std::string path);
   // Adds the metrics that report a section's success or failure.
   void finish(SectionNumber section, const Result<>& result, Metrics& out);
@@ -170,7 +170,7 @@ class Elasticsearch final : public MetricsSource {
   // The last response to GET /.
   struct Information {
     SteadyTime asked{};
-    double succeeded = 0;  // Unix seconds.
+    double succeeded = 0;  // The last success, in Unix seconds.
     double failed = 0;
     bool is_up = false;
     std::string cluster = "unknown_cluster";
@@ -296,7 +296,7 @@ Task<Result<>> Elasticsearch::read_snapshots(Scrape scrape, Metrics* out) {
         scrape, snapshots, fmt::format("/_snapshot/{}/_all", net::escape_path_segment(label)));
     problems_.note("snapshots in " + label,
                    answer ? Result<>() : Result<>(std::unexpected(answer.error())));
-    if (!answer) continue;  // The other repositories can be fine.
+    if (!answer) continue;  // The other snapshot repositories may still answer.
     add_snapshots(answer->root(), label, *out);
     CO_TRY(answer->check());
   }
@@ -340,7 +340,7 @@ Task<Result<>> Elasticsearch::collect(Scrape scrape, Metrics* out) {
   for (size_t i = 0; i < section_count; ++i) {
     if (!wanted[i]) continue;
     const auto section = static_cast<SectionNumber>(i);
-    // If the server doesn't respond, the first request was enough.
+    // Once the server has failed to respond, the remaining requests are skipped.
     Result<> done = fail("the server did not answer");
     if (answers) done = co_await read(section, scrape, out);
     answers = answers && is_there(done);

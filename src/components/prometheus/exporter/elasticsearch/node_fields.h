@@ -1,4 +1,4 @@
-// The numbers that each node of an Elasticsearch cluster has of itself.
+// The numeric statistics that each node of an Elasticsearch cluster reports about itself.
 #pragma once
 
 #include <array>

@@ -100,7 +100,7 @@ class Gcp final : public MetricsSource {
   const std::shared_ptr<net::HttpClient> client_;
   const std::shared_ptr<cloud_tokens::TokenSource> tokens_;
   Problems problems_;
-  std::map<std::string, Counts> projects_;  // Has all projects from the start.
+  std::map<std::string, Counts> projects_;  // Never gets new keys after construction.
   DeltaSums sums_;
 };
 
@@ -161,7 +161,7 @@ Task<Result<>> Gcp::read_metric(Scrape scrape, std::string project, Descriptor d
 }
 
 Task<Result<>> Gcp::read_project(Scrape scrape, std::string project, Counts* counts, Metrics* out) {
-  std::map<std::string, Descriptor> descriptors;  // Prefixes may overlap.
+  std::map<std::string, Descriptor> descriptors;  // Deduplicates, since prefixes may overlap.
   for (const std::string& prefix : arguments_.metrics_prefixes) {
     std::string filter = fmt::format("metric.type = starts_with({})", quote(prefix));
     if (arguments_.drop_delegated_projects)

@@ -170,7 +170,7 @@ void add_series(JsonNode series, const Descriptor& descriptor, DeltaSums& sums, 
   } else if (type == "DOUBLE") {
     number = number_of(value["doubleValue"]);
   } else {
-    return;  // Texts are no metrics.
+    return;  // String values can't be exported as metrics.
   }
   if (kind == "DELTA") number = sums.add(key, end, number, now);
   out.add_at(end, kind == "GAUGE" ? MetricKind::gauge : MetricKind::counter, name,

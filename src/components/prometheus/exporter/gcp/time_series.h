@@ -35,7 +35,7 @@ class DeltaSums {
     Metrics::HistogramValues histogram;
   };
 
-  // Adds an interval that has not been counted yet.
+  // Adds a delta to the series' total unless its interval is already counted.
   double add(const std::string& series, int64_t end, double value, SteadyTime now);
   Metrics::HistogramValues add(const std::string& series, int64_t end,
                                const Metrics::HistogramValues& values, SteadyTime now);

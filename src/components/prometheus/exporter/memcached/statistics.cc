@@ -64,7 +64,7 @@ std::optional<double> read_value(std::string_view text, Reading reading) {
   return *seconds + *microseconds / 1e6;
 }
 
-// Collects errors: one broken line doesn't cost the others.
+// Collects errors, so that one broken line doesn't prevent reading the others.
 class Reader {
  public:
   explicit Reader(Metrics& out) : out_(out) {}

@@ -25,7 +25,7 @@ struct Stat {
   std::string_view value;
 };
 
-// Lines of "stats".
+// The values in the response to the command "stats".
 constexpr std::array general_stats = {
     Stat{"uptime", "memcached_uptime_seconds", "Number of seconds since the server started.",
          MetricKind::counter, Reading::number, "", ""},

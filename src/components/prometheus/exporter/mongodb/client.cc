@@ -29,7 +29,7 @@ const DynamicLibrary& mongoc_file() {
 // May only be created once both library files are loaded.
 struct Library {
   Library() {
-    if (!file.load()) return;  // The library lacks a function.
+    if (!file.load()) return;  // A function is missing from the library.
     initialize();
     log_handler(nullptr, nullptr);  // The library's log messages are also returned as errors.
   }
@@ -247,7 +247,7 @@ Result<std::vector<Document>> Client::list(const std::string& database,
 }
 
 std::string hosts_of(std::string_view uri) {
-  // The beginning of a password with a slash would pass for a port.
+  // Hide the login first: the start of a password that contains a slash would look like a port.
   const std::string shown = hide_url_credentials(without_stray_host(uri));
   uri = shown;
   const size_t scheme = uri.find("://");

@@ -34,7 +34,7 @@ struct ClientOptions {
   SteadyTime deadline;
   StopToken stop;
 };
-// Connects at the first command: one attempt.
+// Returns a client that connects at its first command, without retrying.
 Result<std::unique_ptr<Client>> connect(ClientOptions options);
 
 // Returns the hosts, such as "a:27017,b:27017" for "mongodb://user:pass@a:27017,b:27017/admin".

@@ -1,4 +1,4 @@
-// Metrics of MongoDB that several places of the server's status make up together.
+// Computes the MongoDB metrics that combine several fields of the server's status.
 #include <array>
 
 #include <fmt/format.h>
@@ -10,7 +10,7 @@ namespace {
 
 using enum MetricKind;
 
-// Numbers that the exporter's first version put into one family, told apart by their type.
+// Values that the exporter's first version put into one metric family, with a label for the type.
 struct OlderSum {
   std::string_view name;
   std::string_view path;

@@ -28,7 +28,7 @@ Result<std::vector<std::string>> list_databases(Client& client) {
 // what has just been deleted, doesn't cost the others.
 class Answers {
  public:
-  // Returns whether the next one should be asked.
+  // Records one query's result, and returns whether to go on with the next query.
   bool take(Result<> result) {
     const bool can_go_on = result || result.error().kind() == ErrorKind::invalid;
     if (first_ && !result) first_ = std::move(result);

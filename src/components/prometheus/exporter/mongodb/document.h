@@ -21,7 +21,7 @@ struct Document {
   std::string text;             // For an object id, its hexadecimal digits.
   std::vector<Member> members;  // Arrays keep their elements here too.
 
-  // A member, or nothing.
+  // Returns the member with this name, or an empty document.
   const Document& operator[](std::string_view name) const;
   // Returns the value at "a.b.c". Names of members can contain dots themselves.
   const Document& at(std::string_view path) const;

@@ -15,7 +15,7 @@ using Pair = std::pair<std::string_view, std::string_view>;
 constexpr auto short_starts = std::to_array<Pair>({
     {"serverStatus.wiredTiger.transaction", "ss_wt_txn"},
     {"serverStatus.wiredTiger", "ss_wt"},
-    // Its name until MongoDB 7.0.
+    // Until MongoDB 7.0, this section was called concurrentTransactions.
     {"serverStatus.queues.execution", "ss_wt_concurrentTransactions"},
     {"serverStatus", "ss"},
     {"replSetGetStatus", "rs"},
@@ -45,7 +45,7 @@ constexpr auto label_paths = std::to_array<Pair>({
     {"systemMetrics.disks", "device_name"},
 });
 
-// The same number under the name that an older exporter gave it.
+// A further name for a value, which an older version of the exporter used.
 struct OlderName {
   std::string_view path;
   std::string_view name;

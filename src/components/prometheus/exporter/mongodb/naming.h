@@ -22,7 +22,7 @@ class Naming {
   Naming(OwnedLabels labels, bool with_older_names, Metrics& out)
       : labels_(std::move(labels)), with_older_names_(with_older_names), out_(out) {}
 
-  // Adds every number in a document; `path` says where that stands, and may be empty.
+  // Adds a metric for every number in a document. `path` is the document's path, and may be empty.
   void add(const Document& document, const std::string& path, const OwnedLabels& more = {});
   // Adds a metric that is computed from several fields. It doesn't get the server's labels.
   void add_own(MetricKind kind, std::string_view name, std::string_view help, Metrics::Pairs labels,

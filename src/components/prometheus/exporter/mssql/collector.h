@@ -15,10 +15,10 @@ struct QueryMetric {
   std::string name;
   std::string help;
   MetricKind kind = MetricKind::gauge;
-  std::vector<std::string> key_labels;  // Columns that are labels.
+  std::vector<std::string> key_labels;  // The result columns that become labels.
   std::map<std::string, std::string> static_labels;
-  std::string value_label;          // Distinguishes several values; empty if there is only one.
-  std::vector<std::string> values;  // Columns that are values.
+  std::string value_label;  // The label that tells value columns apart, if there are several.
+  std::vector<std::string> values;  // The columns that hold sample values.
   std::optional<double> static_value;
   std::string timestamp_value;  // The column with the time of the values.
 };
@@ -31,7 +31,7 @@ struct MetricQuery {
 
 struct Collector {
   std::string name;
-  Duration min_interval{};  // Answers are shown again until they are this old.
+  Duration min_interval{};  // Query results are reused until they are this old.
   std::vector<MetricQuery> queries;
 
   static Result<Collector> parse(std::string_view yaml);

@@ -17,14 +17,14 @@ struct Database {
 
 class Client : public sql::Connection {
  public:
-  // Sets the timeout of the following queries, within the limits.
+  // Sets the timeout of later queries; it can't exceed the connection's limits.
   virtual void set_timeout(Duration timeout) = 0;
 };
 
 // Says why the client library can't be used.
 Result<> check_library();
 
-// Connects and logs in: one attempt, within the limits.
+// Connects and logs in with a single attempt, within `limits`.
 Result<std::unique_ptr<Client>> connect(const Database& database, sql::Limits limits);
 
 // Turns "host:1521/service" into a connect descriptor with a timeout. Other addresses are returned

@@ -92,7 +92,7 @@ Result<Place> find_place(const DatabaseArguments& arguments) {
               .labels = arguments.labels};
   if (place.database.address.starts_with("oracle://")) {
     const auto url = net::parse_url(without_stray_host(place.database.address));
-    if (!url)  // The error would show the password.
+    if (!url)  // The parser's own error would reveal the password.
       return fail("unable to parse connection string: it is no URL", ErrorKind::invalid);
     if (url->host_name().empty()) return fail("no hostname in connection string");
     if (url->has_user) place.database.user = url->user;
@@ -100,8 +100,8 @@ Result<Place> find_place(const DatabaseArguments& arguments) {
     place.database.address = url->host + url->path;
   }
   place.database.address = without_stray_password(place.database.address);
-  // Uses the part before the service. A descriptor is used completely, because it contains no
-  // password. What stands before an "@" is a login, whose scheme may have been forgotten.
+  // The instance label is the address without the service name, or a whole descriptor, which has no
+  // password. Text before an "@" is dropped: it is a login, perhaps without its scheme.
   const std::string server = place.database.address.substr(place.database.address.rfind('@') + 1);
   place.instance = server.substr(0, server.find('/'));
   return place;

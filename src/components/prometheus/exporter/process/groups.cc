@@ -114,7 +114,7 @@ Usage Groups::use_since(const ProcessState& process, const Tracked& tracked) {
   if (!tracked.state) return {};
   Usage use = process.usage - (tracked.is_new ? Usage() : tracked.state->usage);
   if (process.threads.empty()) return use;
-  // The kernel tells context switches of each thread alone.
+  // The kernel only reports context switches per thread.
   use.voluntary_switches = use.other_switches = 0;
   for (const ThreadState& thread : process.threads) {
     const auto before = tracked.threads.find({thread.id, thread.start_ticks});

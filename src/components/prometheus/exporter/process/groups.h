@@ -74,7 +74,7 @@ class Groups {
   GroupOptions options_;
   std::map<ProcessId, Tracked> tracked_;
   std::map<int64_t, ProcessId> by_pid_;
-  std::optional<uint64_t> first_look_ticks_;  // The start of the first scan's newest process.
+  std::optional<uint64_t> first_look_ticks_;  // When the first scan's newest process began.
   std::map<std::string, Group> groups_;
   size_t failures_ = 0;
   size_t read_failures_ = 0;

@@ -49,7 +49,7 @@ Result<Matcher> Matcher::create(MatcherArguments arguments) {
   return matcher;
 }
 
-// A rule with a slash is the whole path.
+// A rule that contains a slash must match the whole path.
 bool Matcher::matches_exe(const ProcessIdentity& process) const {
   if (process.command_line.empty()) return false;
   const std::string_view path = process.command_line[0];

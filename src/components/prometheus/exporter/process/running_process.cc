@@ -44,7 +44,7 @@ uint64_t sum_of_kilobytes(std::string_view text, std::string_view key) {
 // /proc/[pid]/stat: the name stands in brackets and may contain anything.
 struct Stat {
   std::string name;
-  std::vector<std::string_view> fields;  // The fields from the third one, the state, on.
+  std::vector<std::string_view> fields;  // The fields after the name, beginning with the state.
 };
 
 std::optional<Stat> parse_stat(std::string_view text) {
@@ -170,7 +170,7 @@ Usage& Usage::operator+=(const Usage& other) {
 }
 
 Usage Usage::operator-(const Usage& other) const {
-  // Values that can no longer be read must not decrease.
+  // The difference is never negative, since a value that can no longer be read drops.
   const auto since = [](double now, double then) { return std::max(now - then, 0.0); };
   return {since(user_seconds, other.user_seconds),
           since(system_seconds, other.system_seconds),

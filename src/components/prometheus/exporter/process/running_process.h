@@ -11,7 +11,7 @@
 
 namespace alloy::prometheus::exporter_process {
 
-// Pids are used again; together with when it was started, one is unique.
+// Pids are reused, so only the pid and the start time together identify a process.
 struct ProcessId {
   int64_t pid = 0;
   uint64_t start_ticks = 0;
@@ -28,7 +28,7 @@ struct ProcessIdentity {
   std::vector<std::string> cgroups;
   std::string user_name;
   std::string working_directory;
-  int64_t start_seconds = 0;  // Unix seconds.
+  int64_t start_seconds = 0;  // The start time in Unix seconds.
 };
 
 // Counters of a process or thread.
@@ -70,8 +70,8 @@ struct ProcessState {
   uint64_t open_files_max = 0;
   uint64_t thread_count = 0;
   std::string waits_in;
-  std::vector<ThreadState> threads;  // Only for processes with several threads.
-  bool is_partial = false;           // Something could not be read.
+  std::vector<ThreadState> threads;  // Empty if the process has only one thread.
+  bool is_partial = false;           // Some of the process's data was unreadable.
 };
 
 // A mounted proc file system.
@@ -79,7 +79,7 @@ class ProcFileSystem {
  public:
   enum class Memory : unsigned char { plain, also_proportional };
 
-  // Fails if it isn't one.
+  // Fails if `path` isn't a proc file system.
   static Result<ProcFileSystem> open(std::string path);
 
   Result<std::vector<int64_t>> pids() const;

@@ -136,7 +136,7 @@ constexpr auto info_gauges = std::to_array<Field>({
     {"server_threads", "server_threads_total"},
     {"long_lock_waits", "long_lock_waits_total"},
     {"current_client_thread", "current_client_thread"},
-    // The modules for searches, Bloom filters and JSON report these.
+    // Redis modules for search, Bloom filters and JSON report the following fields.
     {"search_number_of_indexes", "search_number_of_indexes"},
     {"search_used_memory_indexes", "search_used_memory_indexes_bytes"},
     {"search_dialect_1", "search_dialect_1"},

@@ -22,7 +22,7 @@ class Namer {
   }
 
   void gauge(std::string_view name, double value) { gauge(name, "", {}, value); }
-  // An empty help is the name with " metric".
+  // An empty `help` defaults to the name followed by " metric".
   void gauge(std::string_view name, std::string_view help, Metrics::Pairs labels, double value) {
     add(MetricKind::gauge, name, help, {labels.begin(), labels.size()}, value);
   }
@@ -49,9 +49,9 @@ void add_cluster_info(const Info& info, Namer out);
 // The answer of a Tile38 server to SERVER EXT.
 void add_tile38(const Reply& reply, Namer out);
 
-// The answer to CONFIG GET *; gives the number of databases.
+// Adds metrics from the reply to CONFIG GET *, and returns the number of databases.
 int add_configuration(const Reply& reply, Namer out);
-// The answer to LATENCY LATEST, and that to LATENCY HISTOGRAM.
+// These add the metrics from the replies to LATENCY LATEST and LATENCY HISTOGRAM.
 void add_latency(const Reply& latest, Namer out);
 void add_latency_histogram(const Reply& histogram, const Info& info, Namer out);
 // The answer to CLIENT LIST.

@@ -145,7 +145,7 @@ Task<Result<>> KeyReader::add_text(Place place) {
   CO_TRY(const Reply size, co_await ask(client_, is_counter ? "PFCOUNT" : "STRLEN", place.name));
   out_.gauge("key_size", "The length or size of \"key\"", {{"db", database}, {"key", place.name}},
              size.number().value_or(0));
-  // An answer beyond the limit would fail all later commands too.
+  // A value above the reply size limit isn't fetched, since all later commands would fail too.
   const bool is_too_large =
       size.number().value_or(0) > static_cast<double>(redis::ReplyReader::bytes_max() / 2);
   if (is_counter || is_too_large || !options_->with_values) co_return Result<>();
@@ -281,7 +281,7 @@ std::vector<Group> largest_groups(const std::map<std::string, Group>& all, size_
 
 Task<Result<>> KeyReader::add_groups(std::string database) {
   CO_TRY(co_await select(database));
-  // A group is in the map with its name twice, and once more in the sorted list.
+  // The memory per key group, whose name is in the map twice and once more in the sorted list.
   constexpr size_t group_bytes = 256;
   const size_t bytes_max = bytes_of_share({.parts = 3, .bytes_max = size_t{2} << 30});
   size_t bytes = 0;
@@ -331,7 +331,7 @@ Task<Result<>> KeyReader::read(int databases) {
   for (const Place& place : options_->streams) note(co_await add_stream(place));
   for (const Place& place : options_->counted) note(co_await count(place));
   const SteadyTime start = real_clock().steady();
-  // The server states their number, and a lost connection fails each of them at once.
+  // The server chooses the number of databases, and a lost connection fails each of them at once.
   constexpr int failures_max = 1000;
   for (int i = 0, failures = 0;
        !options_->groups.empty() && i < databases && failures < failures_max; ++i) {

@@ -27,7 +27,7 @@ struct KeyOptions {
 Task<Result<>> add_keys(redis::Client* client, std::shared_ptr<const KeyOptions> options,
                         int databases, Namer out);
 
-// Runs a script that answers a list of names and numbers. `path` is its label.
+// Runs a Lua script that returns names and numbers. `path` is a label of the metrics.
 Task<Result<>> run_script(redis::Client* client, std::string path, std::string text, Namer out);
 
 }  // namespace alloy::prometheus::exporter_redis

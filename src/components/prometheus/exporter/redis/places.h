@@ -13,7 +13,7 @@ struct Place {
   std::string name;
 };
 
-// Each text may have several names, separated by commas; percent-escapes stand for what separates.
+// Each text may list several key names, separated by commas. Literal separators are %-escaped.
 Result<std::vector<Place>> read_places(const std::vector<std::string>& texts);
 
 }  // namespace alloy::prometheus::exporter_redis

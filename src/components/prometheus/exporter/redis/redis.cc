@@ -149,9 +149,9 @@ class Redis final : public MetricsSource {
   Task<Result<>> collect(Scrape scrape, Metrics* out) override;
 
  private:
-  // Everything but the metrics of the scrape itself.
+  // Reads all of the server's metrics, but adds none about the scrape itself.
   Task<Result<>> read(SteadyTime deadline, StopToken stop, Namer out);
-  // Reads the rest. Only a failing script makes the scrape fail.
+  // Collects the metrics beyond INFO. Only a failing script makes the scrape fail.
   Task<Result<>> read_more(redis::Client* client, std::shared_ptr<const Info> info, int databases,
                            Namer out);
   Task<> read_special_servers(redis::Client* client, std::shared_ptr<const Info> info, Namer out);
@@ -208,7 +208,7 @@ Redis::Redis(Arguments arguments, redis::Address address, std::shared_ptr<const 
       blocking_(options.executor.blocking()),
       problems_(options.logger) {}
 
-// The password that a JSON file has for an address, in one of the ways to write that.
+// Looks up an address's password in a JSON file, with or without the address's scheme.
 Result<std::string> find_password(std::string_view json, const redis::Address& address) {
   TRY(const auto document, JsonDocument::parse(json));
   const std::string user = address.user.empty() ? "" : address.user + "@";
@@ -382,7 +382,7 @@ Result<Exporter> make(Arguments arguments, const Options& options) {
   if (arguments.tls_client_key_file.empty() != arguments.tls_client_cert_file.empty())
     return fail("TLS client key file and cert file should both be present");
   TRY(redis::Address address, redis::Address::parse(arguments.redis_addr));
-  // A single word in the address is the password, as for redis-cli, unless there is another one.
+  // As in redis-cli, a lone word before "@" is the password, unless one is configured.
   const bool has_password = !arguments.redis_password.empty() ||
                             !arguments.redis_password_file.empty() ||
                             !arguments.redis_password_map_file.empty();

@@ -15,7 +15,7 @@ extern const std::string_view packed_modules;
 namespace {
 
 constexpr size_t tables_size_max = 16 << 20;
-constexpr std::string_view table_start = "\nmodule ";  // The module's name follows.
+constexpr std::string_view table_start = "\nmodule ";  // Followed by the module's name.
 
 std::string unpack_tables() {
   auto tables =

@@ -25,7 +25,7 @@ class Reader {
   Task<Result<Values>> walk(ObjectId start);
   // Counts the memory that a variable takes, and fails once all of them take too much.
   Result<> make_room(const net::SnmpVariable& variable);
-  // The objects to get and to walk, once the filters have had their say.
+  // Applies the module's filters to the lists of objects to get and to walk.
   Task<> apply_filters(std::vector<ObjectId>* gets, std::vector<ObjectId>* walks);
 
   net::SnmpClient* const client_;
@@ -112,7 +112,7 @@ Task<Result<Values>> Reader::walk(ObjectId start) {
 Task<> Reader::apply_filters(std::vector<ObjectId>* gets, std::vector<ObjectId>* walks) {
   for (const Filter& filter : module_->filters) {
     const auto found = co_await walk(filter.object);
-    if (!found) continue;  // Without the filter, the whole targets are walked.
+    if (!found) continue;  // Without the filter, its targets are walked in full.
     for (const ObjectId& target : filter.targets) {
       std::erase(*walks, target);
       std::erase_if(*gets, [&](const ObjectId& id) { return starts_with(id, target); });

@@ -53,7 +53,7 @@ Result<> add_id(std::string_view text, std::vector<ObjectId>& ids) {
   return {};
 }
 
-// Without a description, the name and the meaning of the numbers have to do.
+// Builds a help text from the metric's name and enum values, as there is no description.
 std::string describe(const Metric& metric) {
   if (metric.type != ValueType::gauge || metric.values.empty()) return metric.name;
   std::string text;
@@ -69,10 +69,10 @@ class TableReader {
 
  private:
   Result<> read_setting(std::string_view keyword, std::string_view value);
-  // A line about the rows of a table.
+  // Parses a line that describes the rows of an SNMP table.
   Result<> read_rows(std::string_view keyword, const Words& words);
   Result<> add_metric(const Words& words);
-  // A line about the last metric.
+  // Parses a line that adds a detail to the most recently added metric.
   Result<> complete_metric(std::string_view keyword, std::string_view rest);
 
   Module module_;
@@ -161,7 +161,7 @@ Result<> TableReader::complete_metric(std::string_view keyword, std::string_view
     metric.help = rest;
   } else if (keyword == "date") {
     metric.date_pattern = rest;
-  } else if (keyword == "extract") {  // It has a metric name, a value and an expression.
+  } else if (keyword == "extract") {  // Followed by a metric name, value and expression.
     const size_t name_end = rest.find(' ');
     const size_t value_end = rest.find(' ', name_end + 1);
     if (!rest.starts_with(metric.name) || value_end == std::string_view::npos)

@@ -5,7 +5,7 @@
 
 namespace alloy::prometheus::exporter_snmp {
 
-// Errors name the line.
+// Parses the table of an SNMP module. Errors name the line.
 Result<Module> read_module_table(std::string_view text);
 
 }  // namespace alloy::prometheus::exporter_snmp

@@ -19,7 +19,7 @@ namespace alloy::prometheus::exporter_snmp {
 
 using net::ObjectId;
 
-inline constexpr size_t object_id_size_max = 128;  // RFC 2578, section 3.5.
+inline constexpr size_t object_id_size_max = 128;  // The limit of RFC 2578, section 3.5.
 
 // Parses "1.3.6.1.2.1", optionally with a leading dot. Fails for invalid ids.
 Result<ObjectId> read_object_id(std::string_view text);
@@ -43,10 +43,10 @@ enum class ValueType : unsigned char {
   ipv6_address,
   address,  // InetAddress, whose kind is in the object before it. In an index, its size follows.
   address_without_size,
-  lldp_port,  // LldpPortId, whose kind is in the object before it.
+  lldp_port,  // LldpPortId; the preceding SNMP object gives its subtype.
 };
 
-// By the name that a snmp.yml has for it, such as "DisplayString".
+// Finds a value type by its name in snmp.yml, such as "DisplayString".
 std::optional<ValueType> find_value_type(std::string_view name);
 
 using EnumValues = std::map<int64_t, std::string>;
@@ -56,7 +56,7 @@ struct Index {
   std::string label;
   ValueType type = ValueType::gauge;
   size_t fixed_size = 0;    // If 0, the index starts with its size.
-  bool is_implied = false;  // The last index part, which takes all remaining numbers.
+  bool is_implied = false;  // SNMP's IMPLIED: takes all remaining numbers of the OID.
   EnumValues values;
 };
 
@@ -70,10 +70,10 @@ struct Lookup {
   EnumValues values;
 };
 
-// Takes a number out of a text.
+// A rule that extracts a number from a string value.
 struct Extract {
   SearchExpression expression;
-  std::string value;  // A template such as "$1".
+  std::string value;  // The template for the metric's value, such as "$1".
 };
 
 struct Metric {
@@ -83,7 +83,7 @@ struct Metric {
   std::string help;
   std::vector<Index> indexes;
   std::vector<Lookup> lookups;
-  std::map<std::string, std::vector<Extract>> extracts;  // The key is the suffix of the name.
+  std::map<std::string, std::vector<Extract>> extracts;  // Keyed by metric name suffix.
   EnumValues values;
   std::string date_pattern;
   double offset = 0;

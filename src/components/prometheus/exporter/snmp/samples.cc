@@ -25,7 +25,7 @@ ValueType resolve_type(ValueType type, ObjectId object, std::span<const uint32_t
   return find_type(type, static_cast<int64_t>(kind->second.number)).value_or(otherwise);
 }
 
-// The labels of a row, by the numbers behind the object's own.
+// The labels of a table row, derived from the index that follows the column's object id.
 class Row {
  public:
   Row(const Metric& metric, std::span<const uint32_t> numbers, const Values& values);
@@ -35,7 +35,7 @@ class Row {
   void look_up(const Lookup& lookup, const Values& values);
 
   OwnedLabels labels_;
-  std::map<std::string, std::vector<uint32_t>> numbers_;  // Index numbers by label.
+  std::map<std::string, std::vector<uint32_t>> numbers_;  // The OID index parts per label.
 };
 
 Row::Row(const Metric& metric, std::span<const uint32_t> numbers, const Values& values) {
@@ -79,7 +79,7 @@ void Row::look_up(const Lookup& lookup, const Values& values) {
 
 class Writer {
  public:
-  // `text_type` says how to read the text of a metric that is one.
+  // `text_type` says how to interpret the value if the metric is a string.
   Writer(const Metric& metric, ValueType text_type, OwnedLabels labels, Metrics& out)
       : metric_(metric), text_type_(text_type), labels_(std::move(labels)), out_(out) {}
 
@@ -105,14 +105,14 @@ void Writer::add(const std::string& name, MetricKind kind, double value, LabelVi
                  std::string_view help_end) {
   std::vector<LabelView> labels(labels_.begin(), labels_.end());
   if (!more.first.empty()) {
-    // The name of a state wins over a lookup of the same name.
+    // An enum state's label replaces a lookup label of the same name.
     std::erase_if(labels, [&](const LabelView& label) { return label.first == more.first; });
     labels.push_back(more);
   }
   out_.add(kind, name, metric_.help + std::string(help_end), labels, value);
 }
 
-// Omits what can't be read.
+// Adds a scaled sample, unless the value couldn't be read.
 void Writer::add_number(std::optional<double> value) {
   if (!value) return;
   if (metric_.scale != 0) *value *= metric_.scale;
@@ -125,7 +125,7 @@ std::string Writer::name_of_value(double number) const {
   return known == metric_.values.end() ? format_double(number) : known->second;
 }
 
-// A series for each state it could be in.
+// Adds one series per possible state of an enum value.
 void Writer::add_states(const net::SnmpVariable& variable) {
   constexpr std::string_view help_end = " (EnumAsStateSet)";
   const std::string state = name_of_value(variable.number);
@@ -172,7 +172,7 @@ void Writer::write(const net::SnmpVariable& variable) {
   switch (metric_.type) {
     case ValueType::counter:
     case ValueType::gauge:
-      return add_number(variable.number);  // The number is zero for texts.
+      return add_number(variable.number);  // A string variable has the number 0.
     case ValueType::date:
       return add_number(read_date(variable.bytes));
     case ValueType::parsed_date:

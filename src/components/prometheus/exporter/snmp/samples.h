@@ -6,7 +6,7 @@
 
 namespace alloy::prometheus::exporter_snmp {
 
-// Omits what can't be read.
+// Converts the SNMP values to metrics, and omits those that can't be parsed.
 void add_samples(const Module& module, const Values& values, Metrics& out);
 
 }  // namespace alloy::prometheus::exporter_snmp

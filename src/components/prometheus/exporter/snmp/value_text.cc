@@ -95,7 +95,7 @@ std::string bytes_of(std::span<const uint32_t> numbers) {
   return bytes;
 }
 
-// Takes the first numbers. Some devices leave out zeros at the end.
+// Consumes `count` numbers and pads them with zeros, since some devices omit trailing zeros.
 std::vector<uint32_t> take(std::span<const uint32_t>& numbers, size_t count) {
   const auto present = numbers.first(std::min(count, numbers.size()));
   numbers = numbers.subspan(present.size());

@@ -14,15 +14,15 @@ std::optional<ValueType> find_type(ValueType type, int64_t kind);
 
 std::string text_of(const net::SnmpVariable& variable, ValueType type, const EnumValues& values);
 
-// The text of the numbers that a part of an index has, which are taken off the front. What is
-// missing counts as zeros.
+// Removes one part of a table index from the front of `numbers`, and returns it as text. Missing
+// numbers count as zeros.
 std::string take_index(std::span<const uint32_t>& numbers, const Index& index);
 
 // Converts the eight or eleven bytes of a DateAndTime (RFC 2579) to Unix seconds.
 std::optional<double> read_date(std::string_view bytes);
 // The first half of an NTP timestamp has the seconds since 1900.
 std::optional<double> read_ntp_time(std::string_view bytes);
-// A text of any other form, which the pattern describes as strptime() wants it.
+// Parses a date in any other format; `pattern` is a format for strptime().
 std::optional<double> read_patterned_date(const std::string& text, const std::string& pattern);
 
 }  // namespace alloy::prometheus::exporter_snmp

@@ -13,9 +13,9 @@ namespace alloy::prometheus::exporter_snowflake {
 
 struct Login {
   std::string address;
-  std::string account;  // Like "myorg-account123" or "xy12345.eu-west-1".
+  std::string account;  // The account id, such as "myorg-account123" or "xy12345.eu-west-1".
   std::string user;
-  std::string password;     // A private key may be used instead.
+  std::string password;     // Not needed with a private key.
   std::string private_key;  // The key is in PEM format.
   std::string key_password;
   std::string role;

@@ -140,7 +140,7 @@ std::optional<double> first_number(std::string_view text) {
   return parse_double({begin, std::find_if_not(begin, text.end(), is_part)});
 }
 
-// A metric as it is called in the end. All of them are made once, not for each scrape.
+// A metric's final name, help and unit. They are built once, not for each scrape.
 struct Named {
   std::string name;
   std::string help;
@@ -211,7 +211,7 @@ void add_information(std::string_view page, Metrics& out) {
   for (const std::string_view raw : split(page, '\n')) {
     const std::string_view line = trim(raw);
     const size_t colon = line.find(':');
-    if (colon == line.npos) {  // Such a line is like "56 StoreEntries with MemObjects".
+    if (colon == line.npos) {  // A line without a colon is like "56 StoreEntries with MemObjects".
       const size_t blank = line.find(' ');
       if (blank != line.npos) add_line(trim(line.substr(blank)), line.substr(0, blank), out);
       continue;
@@ -236,7 +236,7 @@ void add_information(std::string_view page, Metrics& out) {
 
 void add_service_times(std::string_view page, Metrics& out) {
   std::string_view what;
-  std::string name;  // The metric name for `what`; empty if it isn't exposed.
+  std::string name;  // The current block's metric; empty if not exposed.
   for (std::string_view line : split(page, '\n')) {
     // A block begins like "HTTP Requests (All): 5% 0.00091 0.00091". Later lines have no title.
     const size_t colon = line.find(':');

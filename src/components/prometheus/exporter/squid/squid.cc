@@ -67,7 +67,7 @@ Task<Result<>> Squid::collect(Scrape scrape, Metrics* out) {
   problems_.note("counters", counted);
   out->gauge("squid_up", "Was the last query of squid successful?", {{"host", host_}},
              counted ? 1 : 0);
-  // A proxy that isn't there is asked only once.
+  // If Squid is unreachable, the remaining pages aren't requested.
   if (!counted && counted.error().kind() != ErrorKind::invalid) co_return Result<>();
   problems_.note("service_times", co_await read(scrape, "service_times", add_service_times, out));
   problems_.note("info", co_await read(scrape, "info", add_information, out));

@@ -87,7 +87,7 @@ Result<> Reader::read_line() {
   return read_series();
 }
 
-// Other comments than the two known ones mean nothing.
+// Comments other than HELP and TYPE are ignored.
 Result<> Reader::read_comment() {
   skip_blanks();
   TRY(need_more());

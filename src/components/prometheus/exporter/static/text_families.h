@@ -17,10 +17,11 @@ namespace alloy::prometheus::exporter_static {
 // The role of a sample in a summary or histogram. In other types, samples are always values.
 enum class Part : unsigned char { value, count, sum };
 
-// Points into the text.
+// A parsed sample, whose strings point into the exposition text.
 struct TextSample {
   Part part = Part::value;
-  std::vector<std::pair<std::string_view, std::string_view>> labels;  // The values are as written.
+  // Label values as written, unparsed.
+  std::vector<std::pair<std::string_view, std::string_view>> labels;
   std::optional<double> bound;  // The quantile or bucket boundary, which is then no longer a label.
   double value = 0;
   std::optional<int64_t> milliseconds;
@@ -43,7 +44,7 @@ class TextFamily {
   struct Metric {
     std::string labels;  // The labels in the form `a="b",c="d"`.
     std::optional<int64_t> milliseconds;
-    std::vector<std::pair<double, double>> points;  // Bounds and their values.
+    std::vector<std::pair<double, double>> points;  // Bucket bounds or quantiles, with values.
     double value = 0;
     double sum = 0;
     double count = 0;

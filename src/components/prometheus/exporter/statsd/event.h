@@ -18,8 +18,8 @@ using EventLabels = std::map<std::string, std::string>;
 
 struct Measurement {
   double value = 0;
-  bool is_relative = false;  // A gauge that changes by the value.
-  uint32_t times = 1;        // A sampled timer stands for several.
+  bool is_relative = false;  // The value is added to the gauge.
+  uint32_t times = 1;        // A sampled timer value counts this many times.
 };
 
 // The measurements of one type in a line. They share its name and labels, which may be long.

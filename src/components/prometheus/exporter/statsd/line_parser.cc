@@ -36,7 +36,7 @@ void parse_tags(std::string_view text, char separator, bool has_hashes, SelfCoun
   }
 }
 
-// The name without the tags that stand in it.
+// Returns the metric name without its embedded tags, which go to `labels`.
 std::string parse_name(std::string_view name, const TagStyles& styles, SelfCounters& counters,
                        EventLabels& labels) {
   if (styles.signalfx) {
@@ -125,7 +125,7 @@ void Sample::parse(std::string_view name, std::string_view text) {
   const auto options = std::span(components).subspan(2);
   type_ = components[1];
   repetitions_ = 1;
-  // StatsD speaks of milliseconds, Prometheus of seconds.
+  // StatsD timers are in milliseconds, while Prometheus uses seconds.
   divisor_ = type_ == "ms" ? 1000 : 1;
   bool has_read_options = false;
   for (const std::string_view digits : split(components[0], ':')) {

@@ -23,7 +23,7 @@ enum class ObserverKind : unsigned char { unsaid, histogram, summary };
 struct Mapping {
   std::string match;
   std::string name;
-  // Values may refer to parts of the name.
+  // Label values may refer to matched parts of the StatsD name.
   std::vector<std::pair<std::string, std::string>> labels;
   bool honor_labels = false;
   ObserverKind observer = ObserverKind::unsaid;
@@ -53,7 +53,7 @@ Result<MappingConfig> read_mapping_config(std::string_view yaml);
 
 // The result of mapping a name.
 struct MappedName {
-  const Mapping* mapping = nullptr;  // Null: nothing matches.
+  const Mapping* mapping = nullptr;  // Null if no mapping matches.
   std::string name;
   std::vector<std::pair<std::string, std::string>> labels;
 };

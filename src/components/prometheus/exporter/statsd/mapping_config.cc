@@ -84,7 +84,7 @@ void read_match_type(YamlMapping& fields, std::string& out) {
     fields.errors().refuse(fmt::format("invalid match type \"{}\"", out));
 }
 
-// Options of observers, also under the names they had at first.
+// Reads the options of summaries and histograms, also under their legacy names.
 void read_options(YamlMapping& fields, Fields& out) {
   YamlErrors& errors = fields.errors();
   if (const YamlNode* node = fields.find("summary_options")) {
@@ -100,7 +100,7 @@ void read_options(YamlMapping& fields, Fields& out) {
   fields.read("buckets", out.old_buckets);
 }
 
-// A mapping can't have an option in both places. If one of the lists is empty, the other counts.
+// Refuses an option set both in a mapping and in its *_options block, unless one list is empty.
 void refuse_both(YamlMapping& fields, std::string_view observer, std::string_view key,
                  const std::string& match) {
   const YamlNode* outer = fields.find(key);
@@ -222,7 +222,7 @@ Result<> check(Fields& fields, const Fields& defaults, size_t index) {
     return fail("cannot use histogram observer and summary options at the same time");
   if (observer == ObserverKind::summary && fields.has_histogram)
     return fail("cannot use summary observer and histogram options at the same time");
-  // As in statsd_exporter, old quantiles count only where the observer is named.
+  // As in statsd_exporter, the old `quantiles` setting needs an explicit observer type.
   if (observer == ObserverKind::summary && fields.old_objectives)
     fields.summary.objectives = fields.old_objectives;
   settle(fields, defaults, mapping);

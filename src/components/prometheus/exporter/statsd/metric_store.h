@@ -26,7 +26,8 @@ struct CacheOptions {
 
 class MetricStore {
  public:
-  // Anybody who reaches the port can invent series, and without a time to live they stay.
+  // Series are limited, since anybody who reaches the port can create them, and they may never
+  // expire.
   static constexpr size_t series_default_max = 1'000'000;
 
   MetricStore(MappingConfig config, CacheOptions cache, SelfCounters& counters, Clock& clock,
@@ -65,11 +66,11 @@ class MetricStore {
     std::map<std::vector<std::string>, size_t> label_names;
   };
 
-  // Maps the name of the event.
+  // Applies the mapping rules to the event's name.
   MappedName map(const Event& event) REQUIRES(mutex_);
   bool has_other_type(const std::string& name, MetricType type) const REQUIRES(mutex_);
   bool conflicts(const std::string& name, MetricType type) const REQUIRES(mutex_);
-  // Null if there is no such series and can't be; that is counted.
+  // Returns the series, or null if it can't be created. Such failures are counted.
   Series* find_or_add(const std::string& name, const Event& event, const Mapping& mapping)
       REQUIRES(mutex_);
   void record(Series& series, EventType type, const Measurement& measurement);

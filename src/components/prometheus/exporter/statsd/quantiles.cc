@@ -53,7 +53,7 @@ void QuantileStream::flush(double last_width) {
       rank += samples_[next].width;
       merged.push_back(samples_[next]);
     }
-    // The lowest and the highest are known exactly.
+    // The ranks of the lowest and the highest sample are known exactly.
     const bool is_edge = next == samples_.size();
     const double delta = is_edge ? 0 : std::max(0.0, std::floor(tolerance(rank)) - 1);
     const double width = &value == &buffer_.back() ? last_width : 1;

@@ -31,16 +31,16 @@ class QuantileStream {
   struct Sample {
     double value = 0;
     double width = 0;  // The number of ranks between this sample and the previous one.
-    double delta = 0;  // The uncertainty of its rank.
+    double delta = 0;  // The uncertainty of the sample's rank.
   };
 
   // Returns how many ranks a sample may represent around this rank.
   double tolerance(double rank) const;
-  // The last value of the buffer stands for `last_width` equal ones.
+  // Merges the buffer into the samples; its last value counts `last_width` times.
   void flush(double last_width = 1);
   void compress();
 
-  // Shared, as copies would dominate a series' memory.
+  // The objectives are shared, as copies would dominate a series' memory.
   std::shared_ptr<const Objectives> objectives_;
   size_t buffer_max_;
   std::vector<double> buffer_;

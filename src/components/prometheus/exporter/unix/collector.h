@@ -33,7 +33,7 @@ struct CollectorOptions {
 // Fails if the arguments make no sense.
 using CreateCollector = Result<std::unique_ptr<Collector>> (*)(const CollectorOptions& options);
 
-// For collectors that are one function of the paths.
+// Creates a collector from a single function that only needs the file system paths.
 template <Result<> (*function)(const Paths&, Metrics&)>
 Result<std::unique_ptr<Collector>> create_plain(const CollectorOptions& options) {
   class Plain final : public Collector {
@@ -47,7 +47,7 @@ Result<std::unique_ptr<Collector>> create_plain(const CollectorOptions& options)
   return std::make_unique<Plain>(options.paths);
 }
 
-// For collectors with a state, made from the options.
+// Creates a stateful collector from the options.
 template <class T>
 Result<std::unique_ptr<Collector>> create_collector(const CollectorOptions& options) {
   TRY(auto collector, T::create(options));

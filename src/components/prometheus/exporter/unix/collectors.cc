@@ -137,7 +137,7 @@ std::vector<const CollectorType*> choose_collectors(const Arguments& arguments,
     bool is_enabled = arguments.set_collectors.empty()
                           ? type.is_default
                           : contains(arguments.set_collectors, type.name);
-    // A collector in both lists runs.
+    // A collector that is both enabled and disabled runs.
     if (contains(arguments.disable_collectors, type.name)) is_enabled = false;
     if (contains(arguments.enable_collectors, type.name)) is_enabled = true;
     if (is_enabled) chosen.push_back(&type);

@@ -9,7 +9,7 @@
 
 namespace alloy::prometheus::exporter_unix {
 
-// An expression that may be left empty: then it matches nothing.
+// Compiles a regular expression that may be empty, in which case it matches nothing.
 Result<std::optional<SearchExpression>> optional_expression(std::string_view source);
 
 class Filter {

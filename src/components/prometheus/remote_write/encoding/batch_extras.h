@@ -16,8 +16,8 @@ class BatchExtras {
   // Switches to another batch, which must stay alive while it is used.
   void begin(const MetricBatch& batch, MetadataTable& metadata, Exemplars exemplars);
 
-  // Returns the data for a sample or histogram. An exemplar belongs to the first one of its series.
-  // Valid until the next call.
+  // Returns the extra data of a sample or histogram, valid until the next call. An exemplar goes
+  // with the first sample of its series.
   const Extras& find(const Series& series, int64_t timestamp_ms) {
     if (is_plain_) [[likely]]
       return extras_;

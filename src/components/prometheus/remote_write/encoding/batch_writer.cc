@@ -119,7 +119,7 @@ size_t BatchWriter::measure(std::span<const LabelId> labels) {
   return total;
 }
 
-// The guess was wrong.
+// Searches the reference series for labels that weren't at the guessed position.
 void BatchWriter::find_in_reference(std::span<const LabelId> labels) {
   const std::span<const Part> reference = parts_of(reference_);
   size_t hint = 0;

@@ -45,7 +45,7 @@ class BatchWriter final : public RequestWriter {
     uint32_t size = 0;
     uint32_t position = 0;
   };
-  // The position of a pair.
+  // The position of a label pair in the request.
   struct Place {
     Part part;
     uint32_t series = 0;  // A number below `first_series_` is from an earlier request.
@@ -55,14 +55,14 @@ class BatchWriter final : public RequestWriter {
     const Part* before;  // The same label in the previous series.
     const Part* other;   // The same label in the reference series.
     const char* text;    // The text of labels that haven't been written yet.
-    uint32_t elsewhere;  // A position, if the label is in neither series and not new.
+    uint32_t elsewhere;  // The label's earlier position, if neither series has it.
     uint32_t size;
   };
   struct Point {
     uint64_t bits = 0;
     int64_t timestamp_ms = 0;
     uint32_t position = 0;
-    uint32_t size = 0;  // 0 means that there is no point.
+    uint32_t size = 0;  // A size of 0 means that there is no data point.
   };
   // Returns the label parts of the series with this number.
   std::span<const Part> parts_of(uint32_t series) const;
@@ -93,11 +93,11 @@ class BatchWriter final : public RequestWriter {
 
   LabelPool& pool_;
   SnappyWriter out_;
-  std::vector<Place> places_;  // The index is the hash of the pair.
+  std::vector<Place> places_;  // Indexed by the hash of the label pair.
   std::vector<Point> points_;  // The index is the hash of the value.
   std::vector<LabelId> held_;  // Holds all pairs of the request, so that their ids aren't reused.
   std::vector<Part> parts_;    // The parts of all series in the request, one after another.
-  size_t parts_count_ = 0;     // The number of valid elements.
+  size_t parts_count_ = 0;     // How many of `parts_` are in use.
   std::vector<uint32_t> series_ends_;
   // The first series of this request. The numbers continue from request to request.
   uint32_t first_series_ = 1;

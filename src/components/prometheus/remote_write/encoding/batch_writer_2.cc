@@ -43,7 +43,7 @@ void write_reference(char* out, uint32_t number) {
   out[1] = static_cast<char>(number >> 7);
 }
 
-// The time comes before the value: so most of what lies between two values repeats as a whole.
+// The timestamp precedes the value, so the bytes between two values repeat and compress well.
 char* write_sample(char* out, const Sample& sample, int64_t created_ms) {
   const auto timestamp = static_cast<uint64_t>(sample.timestamp_ms);
   const auto created = static_cast<uint64_t>(created_ms);
@@ -90,7 +90,7 @@ void BatchWriter2::start(std::span<char> block) {
   write_symbol({});
 }
 
-// Begins a plain part unless one is open. The caller ensures that there is room.
+// Begins an uncompressed part of the output unless one is open. The caller ensures there is space.
 void BatchWriter2::open_part() {
   if (plain_part_ != nullptr) return;
   plain_part_ = out_;
@@ -137,7 +137,7 @@ bool BatchWriter2::make_kept_symbol(std::string_view text, uint32_t& number) {
   return write_symbol(text);
 }
 
-// Returns the texts of a pair, which stay valid as long as the request lasts.
+// Returns a label's name and value, and keeps them valid as long as the request lasts.
 Label BatchWriter2::hold(LabelId id) {
   pool_.acquire(id);
   held_.push_back(id);

@@ -40,12 +40,12 @@ class BatchWriter2 final : public RequestWriter {
   // The encoded symbol references of a label pair.
   struct Place {
     LabelId id = 0;
-    uint16_t request = 0;  // The request that the entry is valid for, from 1 on.
+    uint16_t request = 0;  // The number of the request it is valid for, from 1.
     uint16_t size = 0;
     char text[8] = {};
   };
   static constexpr size_t places_count = 8192;
-  // The symbol for the name or the value of a pair. Runs need the names of very few pairs.
+  // Caches the symbol number of a label's name or value. Runs of series need very few names.
   struct RunSymbol {
     LabelId id = 0;
     uint16_t request = 0;
@@ -75,7 +75,7 @@ class BatchWriter2 final : public RequestWriter {
   LabelPool& pool_;
   std::span<char> block_;
   char* out_ = nullptr;
-  char* plain_part_ = nullptr;  // The head of the open plain part.
+  char* plain_part_ = nullptr;  // The header of the uncompressed part being written.
   uint32_t unpacked_ = 0;       // The uncompressed size of the earlier parts.
   SymbolTable symbols_;
   // Both tables are indexed by the hash of the label pair.

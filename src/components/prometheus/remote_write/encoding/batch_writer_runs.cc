@@ -1,4 +1,4 @@
-// Writes recurring runs of series by following their stored plan, with new values.
+// Encodes recurring groups of series by replaying their stored plan with new values.
 #include <algorithm>
 #include <bit>
 
@@ -94,7 +94,7 @@ class RunEncoder {
     copy_size_ = 0;
   }
 
-  // The copies before and after a value take over the bytes that equal those of their source.
+  // Bytes that equal the source's value become part of the snappy copies before and after it.
   [[gnu::always_inline]] void write_value(size_t source, Move next) {
     const auto bits = std::bit_cast<uint64_t>(samples_[series_].value);
     const uint64_t difference =
@@ -161,7 +161,7 @@ class RunEncoder {
   char* out_ = begin_;
   EncodedRun::Gap* gap_;
   const uint32_t begin_position_;
-  uint32_t position_ = begin_position_;  // The uncompressed offset after the open copy.
+  uint32_t position_ = begin_position_;  // The uncompressed offset after the pending copy.
   uint32_t copy_distance_ = 0;
   uint32_t copy_size_ = 0;
   size_t series_ = 0;  // The index of the current series.
@@ -180,13 +180,13 @@ bool BatchWriter::encode(const LabelPool& pool, SeriesRun& run, std::span<const 
   return true;
 }
 
-// Writes a pair that comes for the first time in a run, though maybe not in the request.
+// Writes a label that is new to this sequence of series, though maybe not to the request.
 void BatchWriter::write_text(LabelId id) {
   Place& place = place_of(id);
   const uint32_t position = out_.position();
   if (place.series >= first_series_ && place.part.id == id) {
     out_.copy(place.part.position, place.part.size);
-    place.part.position = position;  // Copies from nearby take fewer bytes.
+    place.part.position = position;  // A nearer copy source takes fewer bytes.
     return;
   }
   pool_.acquire(id);
@@ -203,13 +203,13 @@ bool BatchWriter::add(const SeriesRun& run, const EncodedRun& encoded) {
   const char* from = encoded.bytes.data();
   const auto copy_until = [&](size_t offset, uint32_t position) {
     const auto size = static_cast<size_t>(encoded.bytes.data() + offset - from);
-    if (size == 0) return;  // Labels next to each other may become one element.
+    if (size == 0) return;  // Adjacent labels may share one snappy element.
     out_.flush();
     std::memcpy(out_.end(), from, size);
     out_.set_end(out_.end() + size, begin + position);
     from += size;
   };
-  constexpr size_t ahead = 8;  // The table has left the processor's cache since the last request.
+  constexpr size_t ahead = 8;  // Prefetch, as the table has left the CPU cache by now.
   for (size_t i = 0; i < encoded.gaps.size(); ++i) {
     if (i + ahead < encoded.gaps.size()) __builtin_prefetch(&place_of(encoded.gaps[i + ahead].id));
     const EncodedRun::Gap& gap = encoded.gaps[i];

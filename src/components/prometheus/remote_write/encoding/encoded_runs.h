@@ -20,7 +20,7 @@ namespace alloy::prometheus::remote_write {
 // Remembers the last position of each sample value within a run.
 class ValuePlaces {
  public:
-  // Forgets all values; returns the position of the run's first byte.
+  // Starts a new group of series: forgets all values, and returns the position of its first byte.
   uint32_t begin_run() {
     if (end_ > UINT32_MAX / 2) {
       places_ = {};
@@ -31,7 +31,7 @@ class ValuePlaces {
   }
   void end_run(uint32_t position) { end_ = position; }
 
-  // Returns how far before `position` the value is, or 0 if it isn't near.
+  // Returns how many bytes before `position` this value last occurred, or 0 if not nearby.
   uint32_t distance(uint64_t bits, uint32_t position) const {
     const Place& place = places_[index(bits)];
     if (place.position < begin_ || place.bits != bits) return 0;
@@ -48,7 +48,7 @@ class ValuePlaces {
   static constexpr size_t count = 256;
   static size_t index(uint64_t bits) { return ((bits * 0x9e3779b97f4a7c15) >> 32) % count; }
 
-  // Positions go on from run to run, so that those of earlier runs are before `begin_`.
+  // Positions keep growing across batches of series, so earlier ones lie before `begin_`.
   std::array<Place, count> places_ = {};
   uint32_t begin_ = 0;
   uint32_t end_ = 0;
@@ -59,7 +59,7 @@ struct EncodedRun {
   struct Gap {
     uint32_t offset = 0;    // The position in `bytes`.
     uint32_t position = 0;  // The uncompressed position; only for protocol 1.0.
-    uint32_t id = 0;        // The label pair, or the index of the family.
+    uint32_t id = 0;        // The id of the label pair, or the index of the metric family.
     SeriesRun::Part part = SeriesRun::Part::name;  // Only for protocol 2.0.
   };
 
@@ -93,14 +93,14 @@ class EncodedRuns {
     return result;
   }
 
-  // Returns the place to write a run to, with room for at least so many bytes and gaps.
+  // Returns a buffer for an encoded group of series, with space for this many bytes and gaps.
   char* begin_run(size_t bytes_max, size_t gaps_max) {
     if (bytes_.size() < used_ + bytes_max) bytes_.resize(2 * (used_ + bytes_max));
     if (gaps_.size() < gaps_used_ + gaps_max) gaps_.resize(2 * (gaps_used_ + gaps_max));
     runs_.push_back({.bytes_begin = used_, .gaps_begin = gaps_used_});
     return bytes_.data() + used_;
   }
-  // Returns where to write the gaps of the current run.
+  // Returns where to write the Gap entries of the series that are being encoded.
   Gap* gaps() { return gaps_.data() + gaps_used_; }
   // Completes the current run. `rest` supplies all members except the bytes and gaps.
   void end_run(const char* end, const Gap* gaps_end, const EncodedRun& rest) {

@@ -28,7 +28,7 @@ struct EncodingSettings {
   RelabelRulesPointer relabel_rules;  // Null or empty means no relabelling.
   bool send_exemplars = true;
   bool send_native_histograms = false;
-  // The next two flags are only set for protocol 1.0, since 2.0 always sends both.
+  // The next two flags are only set for remote write 1.0; 2.0 always sends what they enable.
   bool send_custom_buckets = false;
   bool send_metadata = false;
   std::optional<TenantSettings> tenants;  // If unset, all series have the same tenant.

@@ -34,8 +34,8 @@ inline bool is_usual_time(int64_t timestamp_ms) {
   return timestamp_ms >= int64_t{1} << 35 && timestamp_ms < int64_t{1} << 42;
 }
 
-// The open request consists of parts, one after another, each with a head. Symbols and single
-// series are plain, runs are compressed already.
+// The unfinished request is a sequence of parts, each with a header. Symbols and single series are
+// uncompressed, while recurring groups of series are already compressed.
 enum class PartKind : char { plain = 1, compressed = 2 };
 inline constexpr size_t part_head_bytes = 5;
 

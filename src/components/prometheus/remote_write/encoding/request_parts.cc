@@ -57,7 +57,7 @@ char* compress_part(std::string_view text, char* out) {
 
 std::string_view join_parts(std::span<const char> parts, uint32_t unpacked, std::string& scratch) {
   const std::string_view all(parts.data(), parts.size());
-  // Earlier releases left open requests that are plain as a whole.
+  // Earlier releases left unfinished requests on disk that are entirely uncompressed.
   if (all.starts_with(symbol_tag)) {
     snappy::Compress(all.data(), all.size(), &scratch);
     return scratch;

@@ -22,7 +22,7 @@ inline constexpr size_t histograms_count = 2;
 // The values of queue::RecordInfo::format.
 inline constexpr uint32_t format_v1 = 0;
 inline constexpr uint32_t format_v2 = 2;
-inline constexpr uint32_t format_has_tenant = 0x100;  // This flag marks a request in an envelope.
+inline constexpr uint32_t format_has_tenant = 0x100;  // Set if the tenant precedes the request.
 Protocol protocol_of(const queue::RecordInfo& info);
 
 // A record is a request, with its tenant in front where there are several.

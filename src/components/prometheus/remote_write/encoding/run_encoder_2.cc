@@ -37,7 +37,7 @@ char* replace_time(char* out, int64_t timestamp_ms) {
   return out + field_size;
 }
 
-// Copies the steps of a packed run and writes the values between them.
+// Copies the precompressed bytes of a run of series, and writes the sample values between them.
 void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const Sample> samples,
                    EncodedRuns& runs) {
   char* const begin = runs.begin_run(
@@ -64,7 +64,7 @@ void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const 
       if (reference->part == SeriesRun::Part::time) {
         write_time(place, samples[i].timestamp_ms);
       } else {
-        // Fetching the label later would stall other threads that wait for the request's lock.
+        // Prefetches the label, as a later cache miss would stall threads that wait for the lock.
         if (reference->part == SeriesRun::Part::value)
           pool.prefetch(reference->id, usual_pair_bytes);
         *gap++ = {.offset = static_cast<uint32_t>(place - begin),
@@ -79,7 +79,7 @@ void write_samples(const LabelPool& pool, const SeriesRun& run, std::span<const 
     time_min_ms = std::min(time_min_ms, time_ms);
     time_max_ms = std::max(time_max_ms, time_ms);
     const uint64_t bits = bits_of(i);
-    size_t front = 0;  // How many leading bytes of the value the step's last copy covers.
+    size_t front = 0;  // The number of the value's leading bytes that the last Snappy copy covers.
     if (step.last_copy != 0) {
       const size_t source = i - step.last_copy;
       if (samples[source].timestamp_ms == time_ms) [[likely]] {

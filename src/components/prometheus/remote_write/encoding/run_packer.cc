@@ -22,7 +22,7 @@ constexpr uint32_t short_copy_size_min = 4;
 constexpr uint32_t short_copy_size_max = 11;
 constexpr uint32_t short_copy_distance_end = 2048;
 constexpr uint32_t short_copy_cost = 2;
-// A copy before a value is expected to cover this many of its bytes, which are often zero.
+// A snappy copy before a value should also cover this many of the value's bytes, often zeros.
 constexpr uint32_t value_bytes_saved = 3;
 constexpr size_t sources_max = 8;
 
@@ -32,14 +32,14 @@ uint32_t size_of_token(uint32_t token) {
   return token >= time_tokens ? time_size : static_cast<uint32_t>(reference_bytes);
 }
 
-// Tells whether the token belongs to the one before it.
+// Tells whether the token continues a unit that the previous token began.
 bool is_inner(uint32_t token) {
   if (token < symbol_tokens || token >= value_tokens) return false;
   return token >= time_tokens ? token != time_tokens : (token - symbol_tokens) % 2 == 1;
 }
 
-// Returns how many series back the mark lies that is `distance` bytes before the last mark. Returns
-// 0 if there is none, or it is too far away.
+// `marks` has one output offset per series. Returns how many series back the offset lies that is
+// `distance` bytes before the last one, or 0 if there is none or it is too far away.
 uint8_t series_between(const std::vector<size_t>& marks, size_t distance, size_t first) {
   const size_t mark = marks.back() - distance;
   const auto found = std::ranges::lower_bound(marks, mark);
@@ -161,7 +161,7 @@ void RunPacker::find_sources() {
   before_oldest_ = is_found ? oldest_ + 1 : before_oldest_ == 0 ? 0 : before_oldest_ + 1;
 }
 
-// Returns how many of the `size` tokens can be written without separating what belongs together.
+// Returns how many of the `size` tokens can be written without splitting a multi-token unit.
 uint32_t RunPacker::cut(size_t begin, uint32_t size, size_t end) const {
   while (size > 0 && begin + size < end && is_inner(tokens_[begin + size])) --size;
   return size;
@@ -182,7 +182,8 @@ RunPacker::Choice RunPacker::choose_copy(size_t token, size_t begin, size_t end)
   if (const uint32_t size = cut(token, std::min(longest->equal, copy_size_max), end); size != 0) {
     best = {copy_cost + choices_[token + size - begin].cost, longest->distance, size, false};
   }
-  // A step's first and last copy must be able to grow, so they can't use the short form.
+  // The first and last copy of a stretch must be able to grow, so they can't use Snappy's short
+  // form.
   if (token == begin || nearest->distance >= short_copy_distance_end) return best;
   const uint32_t size = cut(token, std::min(nearest->equal, short_copy_size_max), end);
   if (size < short_copy_size_min || token + size == end) return best;

@@ -1,7 +1,7 @@
-// Finds a small form of a run of series for requests of protocol 2.0.
+// Compresses a recurring run of series for requests of remote write 2.0.
 //
 // A run is packed once and copied for as long as its source lives. So the packer compares the ways
-// to encode each byte, where a compressor takes the first match that it finds.
+// to encode each byte, whereas a usual compressor takes the first match.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ class RunPacker {
     uint32_t id = 0;
   };
   struct Pair {
-    uint32_t name = 0;  // Both members are symbol numbers.
+    uint32_t name = 0;  // Name and value are symbol table indices.
     uint32_t value = 0;
     uint32_t last_series = 0;
   };
@@ -53,7 +53,7 @@ class RunPacker {
     uint32_t cost = 0;      // The encoded size of all remaining tokens.
     uint32_t distance = 0;  // The distance of the copy; 0 means a literal.
     uint32_t size = 0;
-    bool is_short = false;  // The copy takes two bytes.
+    bool is_short = false;  // The snappy copy is encoded in two bytes.
   };
 
   void add_varint(size_t value);
@@ -84,9 +84,9 @@ class RunPacker {
   uint32_t series_ = 0;                // The index of the current series.
   uint32_t oldest_ = 0;  // The earliest series that shares a label pair with the current one.
   uint32_t newest_ = 0;
-  uint32_t before_oldest_ = 0;  // One more than `oldest_` of the previous series.
+  uint32_t before_oldest_ = 0;  // The previous series' `oldest_` plus one.
   std::vector<Source> sources_;
-  // Both lists are indexed by the position of the token in the step.
+  // Both lists are indexed by a token's position in the current encoding step.
   std::vector<Choice> choices_;
   std::vector<Choice> choices_in_literal_;
   bool ends_in_copy_ = false;  // Whether the last step ends with a copy.

@@ -11,14 +11,14 @@ namespace {
 
 // A part of a series that is copied as a whole or not at all.
 struct RunPart {
-  uint64_t content = 0;   // Equal numbers stand for equal bytes. The lowest byte is a kind of move.
+  uint64_t content = 0;   // Equal ids mean equal bytes. The lowest byte is the part's kind.
   uint32_t position = 0;  // The uncompressed offset in the run.
-  uint16_t number = 0;    // The `number` of its move; for a value, the index of its series.
+  uint16_t number = 0;    // The Move::number; for a sample's value, its series' index.
 
   uint8_t kind() const { return static_cast<uint8_t>(content); }
 };
 
-// Finds the moves for one run.
+// Plans the copy and literal instructions that encode one run (a recurring sequence) of series.
 class RunPlanner {
  public:
   RunPlanner(const LabelPool& pool, SeriesRun& run) : pool_(pool), run_(run) {}
@@ -45,13 +45,13 @@ class RunPlanner {
   const LabelPool& pool_;
   SeriesRun& run_;
   std::vector<RunPart> parts_;
-  size_t planned_ = 0;     // The number of parts that have their moves already.
+  size_t planned_ = 0;     // The number of parts that are planned already.
   uint32_t position_ = 0;  // The offset after the last part.
   size_t series_ = 0;      // The index of the current series.
   std::vector<LabelId> labels_;
   // The last position of each part's content, plus one, indexed by the content's hash.
   std::array<uint32_t, 4096> last_places_ = {};
-  // Copy distances, counted in parts: the candidates for new parts, and those used last.
+  // The distances for Snappy copies, in parts: candidates for new parts, and the last used ones.
   std::vector<size_t> distances_;
   std::vector<size_t> taken_;
 };
@@ -74,7 +74,7 @@ void RunPlanner::write_value(size_t series_back) {
   }
 }
 
-// Writes the move for a part that can't be copied.
+// Writes the instruction (Move) that produces a part of a series that can't be copied.
 void RunPlanner::write_new(const RunPart& part) {
   if (part.kind() != Move::label) return write({part.kind(), part.number});
   auto word = static_cast<LabelId>(part.content >> 8);
@@ -115,7 +115,7 @@ size_t RunPlanner::count_equal(size_t part, size_t distance) const {
   return end - part;
 }
 
-// Takes the longest copy at each place. Returns the distance of the last move, if it is a copy.
+// Plans the longest snappy copy at each position. Returns the last step's distance if it is a copy.
 size_t RunPlanner::plan_new_parts() {
   find_distances();
   size_t best = 0;
@@ -165,7 +165,7 @@ bool RunPlanner::add(const Series& series) {
   add_part(Move::value, series_, sizeof(double), series_);
   ++planned_;
   ++series_;
-  // The time is planned together with the beginning of the next series.
+  // The timestamp's bytes are planned together with the beginning of the next series.
   add_part(Move::time, 0, usual_time_field_size);
   return true;
 }

@@ -16,19 +16,20 @@ namespace alloy::prometheus::remote_write {
 // moves for values take only one.
 struct Move {
   static constexpr size_t bytes = 3;
-  // A kind up to this limit is a copy of that many bytes, and `number` is its distance.
+  // A Move whose kind is at most this value copies `kind` bytes from the distance `number`.
   static constexpr uint8_t copy_size_max = 192;
-  // These moves write a sample's value. The preceding copy came from `number` series earlier,
-  // unless that is 0. Kinds from `near_value` on imply a `number` from 0 on, which isn't stored.
+  // These instructions write a sample's value. The preceding copy came from `number` series
+  // earlier, unless that is 0. Kinds from `near_value` on imply a `number` from 0 on, which isn't
+  // stored.
   static constexpr uint8_t near_value = copy_size_max + 1;
   static constexpr uint8_t value = 250;
-  // A shorter form of `label` that fits most labels. Four bytes replace `number`: the lowest holds
-  // the size, and the others the id.
+  // A compact form of the move `label`, for most labels. Instead of `number` it stores four bytes:
+  // the label's size in the lowest, and its id in the others.
   static constexpr uint8_t short_label = 251;
   // A label of `number` bytes that can't be copied from within the run. Its id follows the move.
   static constexpr uint8_t label = 252;
-  // These three moves write literals: the tag and size (`number`) of a series, the bytes in front
-  // of the value, and the timestamp.
+  // These three kinds of step write literal bytes: the tag and size (`number`) of a series, the
+  // bytes in front of the value, and the timestamp.
   static constexpr uint8_t series_head = 253;
   static constexpr uint8_t point_head = 254;
   static constexpr uint8_t time = 255;

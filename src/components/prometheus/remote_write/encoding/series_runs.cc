@@ -29,7 +29,7 @@ bool agrees(const SeriesRun& run, std::span<const Sample> samples) {
          run.fingerprint == fingerprint_of(samples.first(run.size()));
 }
 
-// Returns the number of samples before the run's first series, or all if it is absent.
+// Returns the index of the first sample of `run`'s first series, or the size if there is none.
 size_t distance_to(const SeriesRun& run, std::span<const Sample> samples) {
   const auto found = std::ranges::find(samples, run.first_uid,
                                        [](const Sample& sample) { return sample.series->uid(); });
@@ -84,13 +84,13 @@ SeriesRun& SourceRuns::next(std::span<const Sample> samples) {
   return learn(samples);
 }
 
-// Ends the new run where a known one goes on, so that a series that comes or goes changes one run
-// and not all that follow.
+// Ends the new group of series where a known group begins, so that a series that comes or goes
+// changes one group and not all that follow.
 SeriesRun& SourceRuns::learn(std::span<const Sample> samples) {
   const std::span<const Sample> near = samples.first(std::min(samples.size(), 2 * size_));
   size_t size = near.size();
   if (next_ + 1 < runs_.size()) size = distance_to(runs_[next_ + 1], near);
-  if (size == 0) {  // All series of the current run are gone.
+  if (size == 0) {  // The batch no longer has any series of the cached SeriesRun.
     runs_.erase(runs_.begin() + static_cast<std::ptrdiff_t>(next_));
     return next(samples);
   }

@@ -41,15 +41,15 @@ class SentSeries {
   std::vector<SeriesNumber> numbers_;
 };
 
-// A sequence of consecutive series. It is packed when it comes for the second time.
+// A sequence of consecutive series, which is precompressed when it occurs a second time.
 struct SeriesRun {
   // A step holds the bytes between two sample values, in protocol 2.0.
   struct Step {
     uint16_t packed_bytes = 0;
     uint16_t unpacked_bytes = 0;
-    uint16_t references = 0;  // The number of references in this step.
-    // If the step begins with a copy, this says how many series back its source is; otherwise it is
-    // 0. The copy may be extended backwards into the value.
+    uint16_t references = 0;  // The number of symbol references in this step.
+    // If the series' encoding begins with a Snappy copy, this is how many series back its source
+    // is, and otherwise 0. The copy may be extended backwards into the value.
     uint8_t first_copy = 0;
     // Like `first_copy`, for a copy at the step's end, which may extend into the next value.
     uint8_t last_copy = 0;
@@ -71,7 +71,7 @@ struct SeriesRun {
 
   size_t size() const { return count; }
   bool is_packed() const { return !elements.empty(); }
-  // Forgets the packed form.
+  // Discards the precompressed form of the series.
   void unpack();
   // Stores the metadata of each series; an empty span means unknown. Returns false if it has
   // changed, so that the run has to be packed again.
@@ -83,13 +83,13 @@ struct SeriesRun {
   uint64_t fingerprint = 0;  // A hash of the uids of all series, in their order.
   SentSeries sent;           // It is empty if the series aren't relabelled.
   bool is_new = true;
-  bool is_unfit = false;  // Set if the run can't be packed.
+  bool is_unfit = false;  // These series can't be precompressed.
 
-  std::string elements;   // The moves of protocol 1.0 (run_plan.h), or the encoded steps of 2.0.
-  size_t text_bytes = 0;  // The total size of all texts that a request may lack.
+  std::string elements;   // Instructions of protocol 1.0 (run_plan.h), or encoded steps of 2.0.
+  size_t text_bytes = 0;  // The total size of the texts that may have to be added to a request.
   std::vector<Step> steps;
   std::vector<Reference> references;
-  std::vector<Family> families;  // They cover all series, or the list is empty.
+  std::vector<Family> families;  // Either empty, or covers all the series.
 };
 
 // The runs of a source. Not thread-safe.
@@ -99,10 +99,10 @@ class SourceRuns {
 
   // Starts a new batch, to which the following calls of next() refer.
   void begin();
-  // Returns the run that the samples begin with: the known run if its series match, or else a new
-  // run that replaces it.
+  // Returns the sequence of series that the samples begin with: the cached one if it matches, or
+  // else a new one that replaces it.
   SeriesRun& next(std::span<const Sample> samples);
-  // These give access to the runs that next() has returned for this batch.
+  // These give access to the groups of series that next() has returned for this batch.
   size_t count() const { return next_; }
   SeriesRun& at(size_t index) { return runs_[index]; }
 
@@ -128,7 +128,7 @@ class SeriesRuns {
   // A new run has `size` series, and may grow to twice that as series are added.
   explicit SeriesRuns(size_t size) : size_(size) {}
 
-  // The runs of this source (see MetricBatch).
+  // Returns the cached groups of consecutive series for a source (see MetricBatch).
   std::shared_ptr<GuardedRuns> find(const void* source);
   // Forgets the sources that have sent nothing since the last sweep.
   void sweep();

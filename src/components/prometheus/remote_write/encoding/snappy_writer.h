@@ -80,8 +80,8 @@ class SnappyWriter {
     position_ = position;
   }
 
-  // Puts the length before the elements of a block of `used` bytes (as flush() said) and returns
-  // the whole, which begins somewhere in the first bytes.
+  // Writes the uncompressed length in front of the block's `used` bytes (as flush() returned), and
+  // returns the finished block, whose start depends on the size of that length.
   static std::string_view finish(std::span<char> block, size_t used, uint32_t unpacked);
 
  private:
@@ -92,7 +92,7 @@ class SnappyWriter {
   char* out_ = nullptr;
   char* literal_ = nullptr;  // The tag of the open literal.
   uint32_t copy_distance_ = 0;
-  uint32_t copy_size_ = 0;  // The size of the open copy.
+  uint32_t copy_size_ = 0;  // The length of the unfinished snappy copy.
   uint32_t position_ = 0;
 };
 

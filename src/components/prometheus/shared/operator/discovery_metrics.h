@@ -28,8 +28,8 @@ class DiscoveryMetrics {
   const std::string component_id_;
   Counter& received_;
   Counter& sent_;
-  std::set<std::string> known_;    // Jobs that have series.
-  std::set<std::string> current_;  // The entries since begin().
+  std::set<std::string> known_;    // The jobs that currently have metric series.
+  std::set<std::string> current_;  // Jobs reported since begin().
 };
 
 }  // namespace alloy::prometheus::operators

@@ -79,8 +79,8 @@ std::string label_name(std::string_view text);
 // Returns a port's name or number as text, which is empty if there is no port.
 std::string port_text(JsonNode port);
 
-// The result for a resource. A monitor becomes several jobs. With ScrapeConfigs, valid jobs are
-// used even if others are invalid.
+// The scrape jobs made from one resource. A monitor becomes several jobs. With ScrapeConfigs, valid
+// jobs are used even if others are invalid.
 struct MadeJobs {
   std::vector<ScrapeJob> jobs;
   std::vector<Error> errors;

@@ -1,5 +1,5 @@
-// The targets that the rules of one job keep. A job sees all pods of its namespaces and usually
-// keeps a few, so each group is judged once, when it changes.
+// The targets that one job's relabel rules keep. A job sees all pods of its namespaces and usually
+// keeps few, so each target group is only relabelled when it changes.
 #pragma once
 
 #include <map>

@@ -198,7 +198,7 @@ Task<> Operator::follow(std::shared_ptr<const Setup> setup, StopToken stop) {
   const Duration timeout = setup->arguments.informer_sync_timeout;
   const SteadyTime deadline = options_.clock.steady() + timeout;
   bool has_started = false;
-  bool has_told = false;  // Set after a warning that the server is late.
+  bool has_told = false;  // True once the sync timeout has been logged.
   while (!stop.stop_requested()) {
     const Duration left = std::max<Duration>(deadline - options_.clock.steady(), 0s);
     const Duration pause = has_started || has_told ? reap_interval : left;
@@ -322,8 +322,7 @@ void Operator::distribute(Session& session, TargetSources::Wanted wanted) {
 
 void Operator::show(const Session& session) {
   const kubernetes::ClientArguments& client = session.setup->arguments.client;
-  // The client for watching the cluster follows no redirects and doesn't use HTTP/2, as far as this
-  // output shows.
+  // The debug output shows the Kubernetes client with redirects and HTTP/2 turned off.
   ShownServer server{
       .api_server = client.api_server.text, .kubeconfig_file = client.kubeconfig_file, .http = {}};
   server.http.basic_auth = client.http.basic_auth;

@@ -81,7 +81,7 @@ class Operator {
     OperatorArguments arguments;
     bool allows_files;
   };
-  // State for following the cluster with the same settings.
+  // The state of watching the cluster with one set of settings.
   struct Session;
   struct Shown;
 

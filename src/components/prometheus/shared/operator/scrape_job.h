@@ -59,7 +59,7 @@ struct HistogramOptions {
   bool operator==(const HistogramOptions&) const = default;
 };
 
-// The format of targets that don't say which one they answer in.
+// The format to assume if a target's response doesn't name its format.
 inline constexpr std::string_view fallback_protocol = "PrometheusText0.0.4";
 
 struct ScrapeJob {

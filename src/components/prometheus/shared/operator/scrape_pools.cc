@@ -41,7 +41,7 @@ struct ScrapePools::Pool {
   explicit Pool(std::unique_ptr<scrape::TargetSet> set) : targets(std::move(set)) {}
 
   std::unique_ptr<scrape::TargetSet> targets;
-  std::optional<ScrapeJob> job;  // The pool was configured with this job and `arguments`.
+  std::optional<ScrapeJob> job;  // The job that the pool was configured with.
   ScrapeArguments arguments;
   scrape::TargetDefaults defaults;
   std::shared_ptr<const scrape::LoopSettings> settings;

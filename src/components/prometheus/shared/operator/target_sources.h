@@ -41,7 +41,7 @@ class TargetSources {
     std::optional<std::vector<Target>> kept;  // Nullopt if the kept targets are unchanged.
   };
   enum class Wanted : unsigned char { changed, all };
-  // Returns news of each job whose sources have all been read.
+  // Returns the target changes of each job whose sources have all been read.
   std::vector<JobNews> take_news(Wanted wanted);
   // Asks all sources to stop, and waits for them.
   Task<> close();
@@ -52,7 +52,7 @@ class TargetSources {
     ScrapeJob job;
     std::vector<SourceKey> sources;
     JobTargets targets;
-    bool has_seen_all = false;  // Once it is set, the job only needs the groups that change.
+    bool has_seen_all = false;  // If set, the job only needs the target groups that change.
   };
 
   void start(const SourceKey& key, const ScrapeJob& job);

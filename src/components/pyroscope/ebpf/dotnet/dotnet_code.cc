@@ -17,7 +17,7 @@ constexpr uint64_t dotnet_section_heap = 40;
 constexpr uint64_t dotnet_heap_base = 32;
 constexpr uint64_t dotnet_heap_starts = 40;
 constexpr uint64_t dotnet_header_method = 24;
-constexpr uint64_t dotnet_header_parts = 32;  // The count of parts, followed by the parts.
+constexpr uint64_t dotnet_header_parts = 32;  // A count, then the parts of the method's code.
 constexpr uint64_t dotnet_precompiled_parts = 80;
 constexpr uint64_t dotnet_precompiled_part_count = 88;
 
@@ -132,7 +132,7 @@ DotnetCode DotnetCodeMap::read_precompiled(uint64_t section, uint64_t address, u
   code.end = base + part_at(index).end;
   code.mark_address = section + dotnet_section_module;
   if (address < code.begin || address >= code.end) return {};
-  // Handlers follow their body without a gap, and only the body is in the table.
+  // Exception handlers directly follow their method's body, and only the body is in the table.
   const uint64_t buckets = memory_.word(known + layout_.precompiled_methods);
   for (uint32_t i = 0; i < dotnet_parts_max; ++i, --index) {
     if (const uint64_t method = precompiled_method(buckets, base + part_at(index).begin)) {
@@ -153,7 +153,7 @@ const DotnetCode* DotnetCodeMap::find(uint64_t address, uint64_t now) {
                                                       : read_precompiled(section, address, now);
     constexpr uint8_t push_frame_pointer = 0x55;
     code.has_frame_pointer = memory_.record<uint8_t>(code.begin) == push_frame_pointer;
-    // A method whose name wasn't found gets no mark, so the cache reads it again after a while.
+    // A method without a name gets no validity check value, so the cache rereads it after a while.
     if (code.function) code.mark = memory_.text(code.mark_address, sizeof(uint64_t));
     return code;
   });

@@ -10,9 +10,10 @@ namespace alloy::pyroscope::ebpf {
 // Offsets within the structures, in bytes.
 struct DotnetLayout {
   uint32_t module_name = 0;
-  uint32_t module_precompiled = 0;   // A module's pointer to data on its precompiled code.
-  uint32_t precompiled_methods = 0;  // In that data, the hash table of the methods that have run.
-  uint32_t dynamic_name = 0;         // The name in a method that was made at run time.
+  uint32_t module_precompiled = 0;  // A module's pointer to data on its precompiled code.
+  // The table of executed methods in a module's precompiled data.
+  uint32_t precompiled_methods = 0;
+  uint32_t dynamic_name = 0;  // The offset of the name in a dynamically made method.
   // Before .NET 9, a type begins with the module that has loaded it, which needn't define it.
   bool has_loading_module = false;
 };

@@ -48,8 +48,8 @@ constexpr DotnetReference dotnet_references[] = {
     {'x', 0, "\x1a"},
     {'z', 0, "\x23"},
     {'d', 2, "\x02\x01\x1b"},          // The coded index TypeDefOrRef.
-    {'c', 2, "\x04\x08\x17"},          // The coded index HasConstant.
-    {'h', 1, "\x04\x08"},              // The coded index HasFieldMarshal.
+    {'c', 2, "\x04\x08\x17"},          // HasConstant, a coded index of ECMA-335.
+    {'h', 1, "\x04\x08"},              // HasFieldMarshal, a coded index of ECMA-335.
     {'s', 2, "\x02\x06\x20"},          // The coded index HasDeclSecurity.
     {'u', 3, "\x02\x01\x1a\x06\x1b"},  // The coded index MemberRefParent.
     {'n', 1, "\x14\x17"},              // The coded index HasSemantics.

@@ -8,7 +8,7 @@ namespace {
 constexpr size_t dotnet_text_bytes_max = 1024;
 
 // These offsets are the same in all versions. Methods lie in groups, behind a common header.
-constexpr uint64_t dotnet_method_distance = 2;  // Words from its group's first method to this one.
+constexpr uint64_t dotnet_method_distance = 2;  // This field: words from the group's first method.
 constexpr uint64_t dotnet_method_kind = 6;
 constexpr uint64_t dotnet_group_bytes = 24;
 constexpr uint64_t dotnet_group_row = 18;
@@ -21,11 +21,11 @@ constexpr uint8_t dotnet_dynamic_kind = 7;
 
 }  // namespace
 
-// Optional words of a type take two fixed places, and then those behind its virtual methods. Four
-// flags say which of them come before the module.
+// A .NET type's optional slots are two fixed ones, and then those behind its virtual methods. Four
+// flags say which of them come before the slot with the module.
 uint64_t DotnetMethods::defining_module(uint64_t type) {
   constexpr unsigned has_other_module = 0x10;
-  constexpr unsigned has_interfaces = 2;  // The interfaces always take the second slot.
+  constexpr unsigned has_interfaces = 2;  // If present, interfaces use the second slot.
   const unsigned flags = memory_.record<uint16_t>(type + dotnet_type_flags);
   if (!layout_.has_loading_module || (flags & has_other_module) == 0)
     return memory_.word(type + dotnet_type_module);
@@ -55,13 +55,13 @@ std::shared_ptr<const ScriptFunction> DotnetMethods::read(uint64_t method, uint6
   const uint64_t group =
       method - dotnet_group_bytes -
       memory_.record<uint8_t>(method + dotnet_method_distance) * sizeof(uint64_t);
-  // The group has the upper half of the method's row in the metadata.
+  // The method group's header has the upper 12 bits of the method's metadata row.
   const uint32_t row = (memory_.record<uint16_t>(group + dotnet_group_row) & 0xfffU) << 12 |
                        (memory_.record<uint16_t>(method) & 0xfffU);
   const uint64_t type = memory_.word(group);
   const auto module = module_at(defining_module(type), now);
   if (!module || !module->metadata) return nullptr;
-  // The type knows its own row, which tells whether this is the right module.
+  // The type stores its own metadata row number, which shows whether this is the right module.
   const uint32_t type_row =
       memory_.record<uint32_t>(type + dotnet_type_flags) >> (layout_.has_loading_module ? 16 : 8);
   if (type_row == 0 || type_row != module->metadata->type_of(row, memory_)) return nullptr;

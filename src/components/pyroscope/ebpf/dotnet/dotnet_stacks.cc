@@ -39,8 +39,8 @@ std::optional<Registers> DotnetStacks::read(const MachineFrame& frame,
   if (code != nullptr) functions.push_back({code->function});
   if (frame.halt == Halt::call || (code != nullptr && !is_outside_frame(*code, now)))
     return std::nullopt;
-  // The return address lies behind the few registers that have been pushed, if any: behind the
-  // frame pointer, if the method has begun with that.
+  // The return address lies above any registers pushed so far: above the saved frame pointer, if
+  // the method pushes that first.
   const bool has_pushed = code != nullptr && code->has_frame_pointer &&
                           now.instruction != code->begin &&
                           now.instruction - code->begin <= dotnet_entry_bytes_max;

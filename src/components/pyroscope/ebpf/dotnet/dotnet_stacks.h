@@ -1,4 +1,4 @@
-// Finds the methods in the stack frames of .NET. All that make calls have a frame pointer.
+// Finds the methods in .NET stack frames. All methods that make calls have a frame pointer.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ class DotnetStacks final : public VirtualMachine {
   const DotnetLayout layout_;
   const uint64_t variables_;
   RemoteMemory memory_;
-  std::optional<DotnetCodeMap> code_;  // It is empty until the runtime has started.
+  std::optional<DotnetCodeMap> code_;  // Unset until the .NET runtime has started.
 };
 
 }  // namespace alloy::pyroscope::ebpf

@@ -77,7 +77,7 @@ HotSpotCode HotSpotCodeHeaps::read_blob(uint64_t blob, uint64_t now) {
   code.end = layout_.blob_code_end.address_in(blob, memory_);
   if (const uint64_t words = layout_.frame_words.in(blob, memory_); words < hotspot_frame_words_max)
     code.frame_bytes = words * sizeof(uint64_t);
-  // Code whose frame is never complete has a negative number there.
+  // The offset at which the stack frame is fully set up is negative if it never is.
   if (const uint64_t offset = layout_.frame_complete.in(blob, memory_); offset <= INT16_MAX)
     code.frame_complete = code.begin + offset;
   HotSpotField mark = layout_.blob_name;

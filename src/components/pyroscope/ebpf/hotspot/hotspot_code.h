@@ -14,7 +14,7 @@ namespace alloy::pyroscope::ebpf {
 struct HotSpotCode : CodeRange {
   enum class Kind : uint8_t { stub, interpreter, method };
   Kind kind = Kind::stub;
-  std::shared_ptr<const ScriptFunction> function;  // For a stub, it just has the stub's name.
+  std::shared_ptr<const ScriptFunction> function;  // A stub has only a name here.
   uint64_t frame_bytes = 0;     // The frame size with the return address; 0 if it is unknown.
   uint64_t frame_complete = 0;  // The frame is set up from this address on.
 
@@ -24,7 +24,7 @@ struct HotSpotCode : CodeRange {
   uint64_t original_instruction = 0;
   OffsetTable places;     // The offset of the scope that each instruction belongs to.
   uint64_t scopes = 0;    // Each scope names a method, its bytecode and the scope that calls it.
-  uint64_t metadata = 0;  // The list in which scopes find their methods.
+  uint64_t metadata = 0;  // The address of the methods that scopes refer to.
   // The scopes that have been read so far, by their offset.
   mutable std::unordered_map<uint64_t, std::vector<ScriptFrame>> known_scopes;
 };
@@ -39,7 +39,7 @@ class HotSpotCodeHeaps {
   bool contains(uint64_t address) { return heap_of(address) != nullptr; }
   // The result is valid until the next call; it is null if there is no code.
   const HotSpotCode* find(uint64_t address, uint64_t now);
-  // Returns the methods that an instruction of a compiled one belongs to, the innermost first.
+  // Returns the (inlined) methods that an instruction of compiled code belongs to, innermost first.
   const std::vector<ScriptFrame>& methods_at(const HotSpotCode& code, uint64_t address,
                                              uint64_t now);
 
@@ -54,7 +54,7 @@ class HotSpotCodeHeaps {
   // Reads the list of code heaps, which is empty until the JVM has created them.
   void read_heaps();
   const Heap* heap_of(uint64_t address);
-  // Returns the address of the description of the code, or 0.
+  // Returns the address of the CodeBlob that contains the address, or 0.
   uint64_t blob_at(const Heap& heap, uint64_t address);
   HotSpotCode read_blob(uint64_t blob, uint64_t now);
   // Fills in what only compiled methods have.

@@ -9,7 +9,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// The image has the fields of Java 17, but each in a word of its own.
+// A fake JVM memory image with the fields of Java 17, each in a word of its own.
 class HotSpotImage : public MachineImage {
  public:
   HotSpotImage() {
@@ -61,7 +61,7 @@ class HotSpotImage : public MachineImage {
   }
   uint64_t bytecode_of(uint64_t method) const { return memory().word(method) + 40; }
 
-  // Returns where the code begins. Each blob takes two segments.
+  // Adds a code blob of two segments, and returns the address of its code.
   uint64_t generate(std::string_view name, uint64_t frame_words) {
     const uint64_t segment = std::exchange(free_segment_, free_segment_ + 2);
     put<uint16_t>(segments_ + segment, 0x0100);

@@ -107,7 +107,7 @@ uint8_t hotspot_type_bytes(std::string_view type) {
   return type == "u2" || type.ends_with("16_t") || type.ends_with("short") ? 2 : 4;
 }
 
-// Tells whether nothing is missing, apart from what a version has in another form.
+// Tells whether all needed offsets were found. Some have alternatives in other JVM versions.
 bool is_complete(const HotSpotLayout& layout) {
   using L = HotSpotLayout;
   constexpr HotSpotField L::* alternatives[][2] = {{&L::only_heap, &L::heaps},
@@ -160,7 +160,7 @@ std::optional<HotSpotLayout> hotspot_layout(std::span<const NamedAddress> addres
       *field = {memory.word(entry + values[type_entry_size]), 8};
   }
   if (!is_complete(layout)) return std::nullopt;
-  // Java 8 tells the version of HotSpot, which is 25. Others set theirs only while they start.
+  // Java 8 reports HotSpot's version, 25. Later releases only set theirs during start-up.
   const uint64_t version = layout.version.in(0, memory);
   if (version == 0) return std::nullopt;
   layout.has_numbers_without_zero = !layout.only_heap && version >= 20;

@@ -13,7 +13,7 @@
 namespace alloy::pyroscope::ebpf {
 
 struct HotSpotField {
-  uint64_t offset = 0;  // For a static field this is its address, and for a type its size.
+  uint64_t offset = 0;  // The field's offset, a static field's address, or a type's size.
   uint8_t bytes = 0;    // The field's size; 0 if this version lacks the field.
 
   explicit operator bool() const { return bytes != 0; }

@@ -15,7 +15,7 @@ class HotSpotNumbers {
       : memory_(memory), address_(address), lowest_(layout.has_numbers_without_zero ? 1 : 0) {}
 
   uint8_t take_byte() { return memory_.record<uint8_t>(address_++); }
-  // Each of up to five bytes counts 64 times as much as the one before. A low one is the last.
+  // Reads up to five bytes, each weighing 64 times the one before. A low byte ends the number.
   uint32_t take() {
     constexpr uint32_t continued_min = 192;
     uint32_t number = 0;

@@ -6,7 +6,7 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// The parts as they are in a class file (The Java Virtual Machine Specification, 4.2 and 4.3).
+// A method's name as in a class file (The Java Virtual Machine Specification, 4.2 and 4.3).
 struct JavaMethodName {
   std::string_view owner;      // For example, "shop/Cart".
   std::string_view name;       // For example, "add".

@@ -9,7 +9,7 @@
 namespace alloy::pyroscope::ebpf {
 
 struct ElfSections {
-  // It is false unless the file is a 64-bit program or library.
+  // Whether the file is a 64-bit ELF program or library.
   bool is_known = false;
   Elf64_Ehdr header = {};
   std::vector<Elf64_Shdr> sections;  // The section headers, in the file's order.

@@ -13,7 +13,7 @@ namespace alloy::pyroscope::ebpf {
 
 // A function's range of offsets in the file. A range without a name has no known function.
 struct FunctionInFile {
-  uint64_t end = 0;  // The address after its end.
+  uint64_t end = 0;  // The address after the function.
   std::string name;
 };
 using FunctionsInFile = std::map<uint64_t, FunctionInFile>;  // The key is the start address.

@@ -24,7 +24,7 @@ class FrameRuleCache {
     uint64_t used = 0;
   };
   File& file_of(int pid, const MemoryRegion& region);
-  // How large the rules of one more file may be.
+  // Returns the bytes left in the cache for another file's unwind rules.
   size_t bytes_left() const;
 
   std::unordered_map<std::string, File> files_;  // The key is the device and inode.

@@ -13,7 +13,7 @@ constexpr uint64_t frame_pointer = 6;
 constexpr uint64_t stack_pointer = 7;
 constexpr uint64_t return_address = 16;
 
-// The operation for a register plus an offset, to which its number is added.
+// The DWARF opcode for "register plus offset"; the register's number is added to the opcode.
 constexpr uint8_t register_plus = 0x70;
 
 // The encodings of pointers that linkers use in the index: relative to it, with four bytes.
@@ -82,12 +82,12 @@ struct CommonPart {
   uint64_t code_step = 1;
   int64_t data_step = 1;
   bool is_signal = false;
-  bool has_more = false;  // Each function has some bytes between its extent and its instructions.
+  bool has_more = false;  // Whether each function's entry has extra data before its instructions.
   std::string_view instructions;
 };
 
-// Tells whether the extent of functions is given with four bytes each, as in all but huge programs.
-// `letters` say what the values are.
+// Tells whether function addresses take four bytes each, as in all but huge programs. `letters` is
+// the CIE's augmentation string, which describes `values`.
 bool has_short_pointers(std::string_view letters, Numbers values) {
   for (const char letter : letters) {
     if (letter == 'R') return size_of_pointer(values.fixed<uint8_t>()) == 4;
@@ -127,7 +127,8 @@ class Description {
  public:
   explicit Description(const CommonPart& common) : common_(common) {}
 
-  // Returns false if the rules at `target` are known: `target` counts from the function's start.
+  // Runs CFI instructions up to the function offset `target`. Returns false once its rules are
+  // known.
   bool follow(std::string_view instructions, uint64_t target);
   void keep_as_initial() { initial_ = rule_; }
   const FrameRule& rule() const { return rule_; }
@@ -202,7 +203,7 @@ bool Description::extended(uint8_t operation, Numbers& numbers) {
       save(reg, scaled(numbers.leb()));
       return true;
     }
-    case 0x06:  // DW_CFA_restore_extended
+    case 0x06:  // The opcode DW_CFA_restore_extended.
       restore(numbers.leb());
       return true;
     case 0x07:  // DW_CFA_undefined: only the outermost function has no return address.
@@ -211,14 +212,14 @@ bool Description::extended(uint8_t operation, Numbers& numbers) {
     case 0x08:  // DW_CFA_same_value
       if (numbers.leb() == frame_pointer) rule_.frame_pointer = FrameRule::FramePointer::kept;
       return true;
-    case 0x09:  // DW_CFA_register
+    case 0x09:  // The opcode DW_CFA_register.
       numbers.leb();
       numbers.leb();
       return true;
     case 0x0a:  // DW_CFA_remember_state
       remembered_.push_back(rule_);
       return remembered_.size() < remembered_max;
-    case 0x0b:  // DW_CFA_restore_state
+    case 0x0b:  // The opcode DW_CFA_restore_state.
       if (remembered_.empty()) return false;
       rule_ = remembered_.back();
       remembered_.pop_back();
@@ -231,7 +232,7 @@ bool Description::extended(uint8_t operation, Numbers& numbers) {
     case 0x0d:  // DW_CFA_def_cfa_register
       set_base(numbers.leb(), rule_.base_offset);
       return true;
-    case 0x0e:  // DW_CFA_def_cfa_offset
+    case 0x0e:  // The opcode DW_CFA_def_cfa_offset.
       rule_.base_offset = static_cast<int32_t>(numbers.leb());
       return true;
     case 0x0f:  // DW_CFA_def_cfa_expression
@@ -328,7 +329,7 @@ std::optional<FrameRules> FrameRules::read(const FileView& file, size_t bytes_ma
   const std::string start = whole.text(index - segment->address, index_header_bytes);
   if (!start.starts_with(std::string_view(index_encodings.data(), index_encodings.size())))
     return std::nullopt;
-  // The descriptions lie right before or behind the index, depending on the linker.
+  // The frame descriptions lie right before or after their index, depending on the linker.
   const uint64_t descriptions =
       index + 4 + static_cast<uint64_t>(int64_t{record_in<int32_t>(start, 4)});
   const bool are_first = descriptions >= segment->address && descriptions < index;

@@ -14,8 +14,8 @@
 
 namespace alloy::pyroscope::ebpf {
 
-// The way from one frame to the next. The frame's base is the value that the stack pointer has in
-// the caller; the return address lies right below it.
+// Says how to unwind from a frame to its caller. The frame's base is the value that the stack
+// pointer has in the caller; the return address lies right below it.
 struct FrameRule {
   enum class Base : uint8_t {
     unknown,
@@ -32,9 +32,9 @@ struct FrameRule {
   };
   // Where the frame pointer of the caller is.
   enum class FramePointer : uint8_t {
-    kept,      // It is still in its register.
+    kept,      // The caller's frame pointer is still in its register.
     at_base,   // It is saved at the base plus `saved_offset`.
-    at_itself  // It is saved at the frame pointer plus `saved_offset`.
+    at_itself  // The caller's frame pointer is saved at the current one plus `saved_offset`.
   };
   Base base = Base::unknown;
   FramePointer frame_pointer = FramePointer::kept;
@@ -67,7 +67,7 @@ class FrameRules {
   std::string_view index() const;
 
   std::vector<Segment> segments_;
-  std::string copy_;  // The index, the descriptions, and what follows them in their segment.
+  std::string copy_;  // A copy of the index, the frame descriptions and their segment's rest.
   uint64_t copy_address_ = 0;
   uint64_t index_address_ = 0;
   std::unordered_map<uint64_t, FrameRule> known_;

@@ -19,7 +19,7 @@ constexpr uint64_t names_at = count_at + 3 * word;
 constexpr uint64_t functions_at = count_at + 7 * word;
 constexpr uint64_t header_size = count_at + 8 * word;
 
-// Each function is two numbers of four bytes: where it begins, and where more is said about it.
+// Each function has two 4-byte numbers: its start address, and the offset of its details.
 constexpr uint64_t entry_size = 8;
 
 }  // namespace

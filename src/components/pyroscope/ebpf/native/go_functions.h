@@ -13,11 +13,11 @@ namespace alloy::pyroscope::ebpf {
 
 struct GoFunction {
   uint64_t begin = 0;
-  uint64_t end = 0;  // The address after its end.
+  uint64_t end = 0;  // The address just past the function.
   std::string name;
 };
 
-// Looks into the table, which has to outlive it; it isn't copied.
+// Finds functions in a Go program's function table, which isn't copied and must outlive this.
 class GoFunctions {
  public:
   // `table` is the section .gopclntab of a program, and `text` the address of its code in Go for

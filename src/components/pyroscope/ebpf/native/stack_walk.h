@@ -21,7 +21,7 @@ struct Registers {
 };
 
 struct CopiedStack {
-  uint64_t address = 0;         // The copy begins here, at the stack pointer.
+  uint64_t address = 0;         // The stack pointer, where the copy begins.
   std::span<const char> bytes;  // The caller owns the bytes.
 
   std::optional<uint64_t> word(uint64_t at) const {
@@ -45,13 +45,14 @@ struct StackWalk {
 
 // Says why a function in the stack isn't running.
 enum class Halt : uint8_t {
-  call,       // It waits for a call, and its address is the return address.
-  interrupt,  // It was interrupted at any instruction, and its frame may be incomplete.
+  call,       // It has called another function; its address is a return address.
+  interrupt,  // It was interrupted at any instruction, so its frame may be incomplete.
 };
 // Returns the caller of a function that has no rule, or nothing to follow the frame pointer.
 using FindCaller = std::function<std::optional<Registers>(const Registers&, Halt)>;
 
-// Appends the instruction, and where each caller goes on. `find` returns the rule for an address.
+// Appends the current instruction's address and each caller's return address. `find` returns the
+// unwind rule for an address.
 StackWalk walk_stack(Registers registers, const CopiedStack& stack,
                      const std::function<FrameRule(uint64_t)>& find,
                      std::vector<uint64_t>& addresses, const FindCaller& find_caller = {});

@@ -37,8 +37,8 @@ class Symbolizer {
     std::vector<MemoryRegion> regions;
     AddressNames compiled;  // The names of JIT-compiled functions.
   };
-  // Reads the names that a compiler left for perf, if some of these addresses lie in what one has
-  // made at run time. Blocks.
+  // Reads the function names that a JIT compiler wrote for perf, if any of the addresses lie in
+  // JIT-compiled code. Blocks.
   static void read_compiled(Process& process, const std::set<uint64_t>& addresses);
 
   struct Function {

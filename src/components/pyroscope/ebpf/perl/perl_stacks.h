@@ -18,7 +18,7 @@ struct PerlLayout {
   uint32_t current_statement = 0;
   uint32_t context_bytes = 0;
   uint32_t context_subroutine = 0;
-  bool has_name_in_body = false;  // Otherwise the name of a package follows its table of symbols.
+  bool has_name_in_body = false;  // If false, a package's name follows its symbol table.
 };
 // Returns the layout for a minor version such as 36, or nothing if that is unknown.
 std::optional<PerlLayout> perl_layout(int version);
@@ -45,7 +45,7 @@ class PerlStacks {
   std::shared_ptr<const ScriptFunction> line_of(const Call& call, uint64_t now);
   // Returns the body of a value, or 0 unless it has this type.
   uint64_t body_of(uint64_t value, uint8_t type);
-  // Returns "Package::name", or nothing.
+  // Returns a subroutine's name as "Package::name", or an empty text.
   std::string subroutine_name(uint64_t subroutine);
   std::string package_name(uint64_t package);
   std::string key_at(uint64_t address);

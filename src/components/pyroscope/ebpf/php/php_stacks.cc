@@ -60,7 +60,7 @@ std::vector<ScriptFrame> PhpStacks::read(uint64_t now) {
   std::vector<ScriptFrame> stack;
   uint64_t frame = memory_.word(globals_ + layout_.current_frame);
   for (size_t i = 0; frame != 0 && i < php_frames_max; ++i) {
-    // Frames without a function, or without a name, only join others.
+    // Frames without a function or a name only link other frames, and are skipped.
     if (const uint64_t function = memory_.word(frame + php_frame_function); function != 0) {
       auto line = line_at(function, memory_.word(frame), now);
       if (!line) return {};

@@ -16,7 +16,7 @@ namespace alloy::pyroscope::ebpf {
 // Offsets within the structures, in bytes.
 struct PhpLayout {
   uint32_t current_frame = 0;  // An offset in the variable executor_globals.
-  uint32_t function_file = 0;  // The function's first and last line follow this field.
+  uint32_t function_file = 0;  // The function's first and last line numbers come next.
 };
 // `registry` is the variable module_registry, which is empty for the first moments of a process.
 bool has_php_modules(uint64_t registry, RemoteMemory& memory);

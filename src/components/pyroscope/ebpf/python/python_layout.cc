@@ -79,8 +79,8 @@ PythonLayout layout_of_12() {
           .wide_text_data = 56};
 }
 
-// The structure _Py_DebugOffsets consists of words. Newer versions have added some in between, so
-// each has an index of its own for the first word of each group.
+// Newer Python versions have inserted words into _Py_DebugOffsets, so each version has its own
+// index for the first word of each group of offsets.
 struct DebugOffsetGroups {
   size_t thread = 0;
   size_t frame = 0;
@@ -95,7 +95,8 @@ std::optional<PythonLayout> layout_by_debug_offsets(int minor, uint64_t runtime,
   constexpr DebugOffsetGroups groups_of_13{19, 28, 34, 64, 67};
   constexpr DebugOffsetGroups groups_of_14{22, 31, 39, 74, 77};
   constexpr uint64_t offset_max = 1 << 20;
-  constexpr uint32_t code_bytes_max = 4096;  // The limit for the span of a code object's fields.
+  // The limit for the distance between a code object's fields.
+  constexpr uint32_t code_bytes_max = 4096;
   const DebugOffsetGroups at = minor == 13 ? groups_of_13 : groups_of_14;
   const auto words = memory.record<std::array<uint64_t, 81>>(runtime);
   const uint64_t version = words[1];
@@ -109,7 +110,7 @@ std::optional<PythonLayout> layout_by_debug_offsets(int minor, uint64_t runtime,
   const uint32_t line_table = offset(at.code + 4);
   if (line_table < first_line || line_table - first_line > code_bytes_max) return std::nullopt;
   const uint32_t text_data = offset(at.text + 3);
-  constexpr uint32_t utf8_bytes = 16;  // Texts with other characters may also have them as UTF-8.
+  constexpr uint32_t utf8_bytes = 16;  // Non-ASCII strings may also cache a UTF-8 copy.
   return PythonLayout{.runtime_interpreters = offset(5),
                       .interpreter_next = offset(8),
                       .interpreter_threads = offset(9),

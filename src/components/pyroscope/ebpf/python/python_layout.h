@@ -35,7 +35,7 @@ struct PythonLayout {
   uint32_t code_file = 0;
   uint32_t code_name = 0;
   uint32_t code_line_table = 0;
-  // Where the instructions begin, if frames have their address; otherwise frames count them.
+  // The bytecode's offset in a code object; 0 if frames hold an instruction index, not an address.
   uint32_t code_instructions = 0;
   uint32_t bytes_per_instruction = 1;
   PythonLineTable line_table = PythonLineTable::locations;

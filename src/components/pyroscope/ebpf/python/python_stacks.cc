@@ -70,7 +70,7 @@ int PythonStacks::id_of(uint64_t state) {
   const uint64_t handle = memory_.word(state + layout_.thread_handle);
   for (const uint64_t place : id_places) {
     const int id = memory_.record<int>(handle + place);
-    if (id > 0 && id <= (1 << 22)) return id;  // The largest id that the kernel gives.
+    if (id > 0 && id <= (1 << 22)) return id;  // Linux's largest thread id.
   }
   return 0;
 }

@@ -26,7 +26,7 @@ uint64_t count_up_to(const std::string& positions, uint64_t index) {
       RubyLines::counts_bytes + index / RubyLines::block_positions * RubyLines::block_bytes;
   const uint64_t bit = index % RubyLines::block_positions;
   const uint64_t word = bit / 64;
-  // A block has the count before it, the counts before each word but the first, and the bits.
+  // A block holds the count of set bits before it, the counts before each later word, and the bits.
   const uint64_t before = word_in(positions, block) & UINT32_MAX;
   const uint64_t counts = word_in(positions, block + 8);
   const uint64_t in_block = word == 0 ? 0 : counts >> ((word - 1) * 9) & 0x1ff;

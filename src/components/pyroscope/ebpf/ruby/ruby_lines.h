@@ -9,17 +9,17 @@
 namespace alloy::pyroscope::ebpf {
 
 struct RubyLines {
-  // For each of the first 54 positions, the set stores the count up to it directly.
+  // Ruby's succinct bit vector stores the rank of each of its first 54 positions directly.
   static constexpr uint64_t counted_positions = 54;
   static constexpr uint64_t counts_bytes = 48;
-  // Blocks follow, each with the bits of this many positions.
+  // After the direct counts come blocks, each with the bits of this many positions.
   static constexpr uint64_t block_positions = 512;
   static constexpr uint64_t block_bytes = 80;
 
   std::string positions;
   std::vector<int32_t> lines;  // One line number for each position in the set.
 
-  // The line of an instruction by its index; 0 if nobody knows.
+  // Returns the source line of the instruction with this index, or 0 if it is unknown.
   int64_t at(uint64_t index) const;
 };
 

@@ -24,7 +24,7 @@ constexpr uint64_t body_path = 64;
 constexpr uint64_t body_name = 72;
 constexpr uint64_t body_end = 96;
 
-// The first word of objects, and of the environment of a frame.
+// These masks and values apply to the first word of an object or of a frame's environment.
 constexpr uint64_t type_mask = 0x1f;
 constexpr uint64_t type_text = 5;
 constexpr uint64_t type_array = 7;

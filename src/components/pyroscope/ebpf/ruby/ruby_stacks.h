@@ -32,8 +32,8 @@ class RubyStacks {
   RubyStacks(const RubyLayout& layout, uint64_t context, RemoteMemory memory)
       : layout_(layout), context_(context), memory_(std::move(memory)) {}
 
-  // Returns the frames, innermost first. An entry without a function ends each call of the
-  // interpreter by itself or from C. The result is empty unless the running thread has this stack
+  // Returns the frames, innermost first. An entry without a function marks where the interpreter
+  // was entered, by itself or from C. The result is empty unless the running thread has this stack
   // pointer.
   std::vector<ScriptFrame> read(std::optional<uint64_t> stack_pointer, uint64_t now);
   // Returns false once the process has ended or runs another program.

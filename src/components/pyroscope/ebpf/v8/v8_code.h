@@ -18,8 +18,8 @@ struct V8Code : CodeRange {
     V8Position position;  // The source position of the call.
     std::shared_ptr<const ScriptFunction> function;
   };
-  uint64_t bytecode = 0;  // Only baseline code has its bytecode here.
-  // Offsets in the bytecode for baseline code, and positions for optimised code.
+  uint64_t bytecode = 0;  // The bytecode's address; only set for baseline code.
+  // Maps machine code to bytecode offsets (baseline code) or source positions (optimised code).
   OffsetTable origins;
   // The following members are only set for optimised code.
   uint64_t shared = 0;
@@ -42,7 +42,7 @@ class V8CodeSpace {
   // Returns the object that describes the machine code behind this header, or 0 if it is none.
   uint64_t described_at(uint64_t header);
   V8Code search(uint64_t address, uint64_t now);
-  // Fills in what the code was made from.
+  // Fills in the source function that the machine code was compiled from.
   void read_origin(uint64_t object, uint64_t now, V8Code& code);
 
   V8Heap& heap_;

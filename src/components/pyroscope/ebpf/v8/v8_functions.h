@@ -30,9 +30,9 @@ class V8Functions {
  private:
   struct Declaration {
     std::string name;
-    uint64_t character = 0;  // Where the function begins.
+    uint64_t character = 0;  // The function's start in its script.
   };
-  // Returns what the scope of a function says about it.
+  // Reads a function's name and source position from its scope object.
   Declaration declaration_in(uint64_t scope);
   std::shared_ptr<const ScriptFunction> read_function(uint64_t shared, uint64_t now);
   std::shared_ptr<const V8Script> read_script(uint64_t script);

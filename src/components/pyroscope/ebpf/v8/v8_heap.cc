@@ -17,8 +17,8 @@ constexpr uint64_t v8_map_type = 12;
 constexpr uint64_t v8_array_length = 8;
 constexpr uint64_t v8_array_data = 16;
 constexpr uint64_t v8_string_length = 12;
-constexpr uint64_t v8_string_first = 16;   // The characters, or the string that has them.
-constexpr uint64_t v8_string_second = 24;  // Another string, an offset or an address.
+constexpr uint64_t v8_string_first = 16;   // Offset of the characters or the underlying string.
+constexpr uint64_t v8_string_second = 24;  // A string's second part, offset or address.
 
 // The type of a string consists of these bits.
 constexpr uint32_t v8_form_mask = 7;

@@ -13,7 +13,7 @@ namespace alloy::pyroscope::ebpf {
 
 class V8Heap {
  public:
-  // No object has this type.
+  // A placeholder type that no heap object has.
   static constexpr uint32_t no_type = UINT32_MAX;
 
   V8Heap(V8Layout layout, RemoteMemory memory)
@@ -26,7 +26,7 @@ class V8Heap {
   static bool is_integer(uint64_t value) { return (value & UINT32_MAX) == 0; }
   static int32_t integer(uint64_t value) { return static_cast<int32_t>(value >> 32); }
 
-  // Returns 0 unless the value is an object.
+  // Reads a field of a heap object. Returns 0 if the value is no object.
   uint64_t field(uint64_t object, uint64_t offset) {
     return is_object(object) ? memory_.word(object - 1 + offset) : 0;
   }
@@ -40,14 +40,14 @@ class V8Heap {
 
   // Returns the number of elements or bytes in an array.
   uint64_t length_of(uint64_t array);
-  // Returns 0 behind the end. A weak reference becomes an ordinary one.
+  // Returns an array element, or 0 beyond the end. A weak reference is returned as a strong one.
   uint64_t element(uint64_t array, uint64_t index);
   // Returns the content of an array of bytes, or nothing if it is implausibly large.
   std::string bytes_of(uint64_t array);
 
   // Returns a short string in UTF-8, or nothing if the value is something else.
   std::string text_of(uint64_t string);
-  // Shows each unit of UTF-16 in a string. Returns false if it is longer, or can't be read.
+  // Calls `visit` for each UTF-16 unit. Returns false if the string is too long or unreadable.
   bool visit_text(uint64_t string, uint64_t length_max, const std::function<void(char16_t)>& visit);
 
  private:

@@ -31,7 +31,7 @@ constexpr V8Variable v8_variables[] = {
     {"v8dbg_DeoptimizationDataWrappedSharedFunctionInfoIndex", &V8Layout::origin_shared},
 };
 
-// In the list of symbols, these come before the variables above.
+// These are the indexes of the symbols that precede `v8_variables` in `v8_symbols`.
 enum V8Symbol : uint8_t { v8_major, v8_minor, v8_sizes, v8_pointer_bytes, v8_first_variable };
 
 constexpr auto v8_symbols = [] {

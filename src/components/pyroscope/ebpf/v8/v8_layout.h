@@ -15,7 +15,7 @@ namespace alloy::pyroscope::ebpf {
 
 // Offsets are in bytes from the beginning of an object.
 struct V8Layout {
-  uint64_t version_address = 0;  // The major version stays readable here while the process lives.
+  uint64_t version_address = 0;  // The address of V8's major version; it stays readable.
 
   // The type numbers of objects. All numbers below `first_other_type` are strings.
   uint32_t first_other_type = 0;
@@ -24,10 +24,10 @@ struct V8Layout {
   uint32_t instructions_type = 0;  // 0: machine code is part of the object that describes it.
   uint32_t scope_type = 0;
   uint32_t script_type = 0;
-  uint32_t shared_type = 0;  // What all closures of a function have in common.
+  uint32_t shared_type = 0;  // The type of V8's SharedFunctionInfo objects.
 
   uint32_t closure_shared = 0;
-  uint32_t shared_name = 0;  // The name, or the scope that has it.
+  uint32_t shared_name = 0;  // The function's name, or the scope that holds it.
   uint32_t shared_script = 0;
   uint32_t scope_variables = 0;
   bool has_position_before_variables = false;
@@ -35,11 +35,11 @@ struct V8Layout {
   uint32_t bytecode_data = 0;
   uint32_t position_flags = 0;  // The number of flags in each entry of a table of positions.
 
-  // What optimised code was made from, or the bytecode of baseline code. Its positions follow.
+  // The offset of optimised code's source data, or of baseline code's bytecode. Positions follow.
   uint32_t code_origin = 0;
-  uint32_t code_start = 0;  // The machine code, or with `instructions_type` its address.
+  uint32_t code_start = 0;  // The machine code's offset; with `instructions_type`, its pointer's.
   uint32_t code_size = 0;
-  // These are indexes in the origin of optimised code. Its inlined calls follow its function.
+  // These are indexes into optimised code's DeoptimizationData. Inlined calls follow the function.
   uint32_t origin_literals = 0;
   uint32_t origin_shared = 0;
 
@@ -47,8 +47,8 @@ struct V8Layout {
   std::string bytecode_sizes;
 };
 
-// Returns the offsets that a version has unless it tells others, or nothing if it isn't known. 1204
-// stands for 12.4.
+// Returns a V8 version's default offsets, which its symbols may override, or nothing for an unknown
+// version. 1204 stands for 12.4.
 std::optional<V8Layout> v8_layout_of_version(int64_t version);
 // The symbols that v8_layout() needs.
 std::span<const std::string_view> v8_names();

@@ -30,8 +30,8 @@ size_t v8_bytecode_size(std::string_view bytecode, std::string_view sizes) {
 
 }  // namespace
 
-// Each entry has two differences to the one before. That of the offset has flags for debuggers in
-// its lowest bits, and that of the position its sign.
+// Each entry holds two deltas to the previous entry. The code offset's delta has debugger flags in
+// its lowest bits, and the source position's delta has its sign there.
 OffsetTable read_v8_positions(std::string_view table, uint32_t flags) {
   OffsetTable positions;
   int64_t offset = -1;  // The offset -1 stands for the function's entry.

@@ -12,7 +12,7 @@ namespace alloy::pyroscope::ebpf {
 struct V8Position {
   uint64_t bits = 0;
 
-  // The number of characters before it, plus one; 0 if it isn't known or lies in V8's own sources.
+  // Returns the character offset in the script plus one; 0 if unknown or in V8's own sources.
   uint64_t character() const { return (bits & 1) != 0 ? 0 : bits >> 1 & ((1 << 30) - 1); }
   // The number of the inlined call that it belongs to, from 1 on; 0 if it wasn't inlined.
   uint64_t inlined_call() const { return bits >> 31 & UINT16_MAX; }
@@ -23,7 +23,7 @@ struct V8Position {
 OffsetTable read_v8_positions(std::string_view table, uint32_t flags);
 
 struct V8Baseline {
-  std::string_view table;     // How much machine code each bytecode has become.
+  std::string_view table;     // The size of the machine code for each bytecode.
   std::string_view bytecode;  // The caller owns all three buffers.
   std::string_view sizes;     // The sizes of the bytecodes, as in V8Layout.
 };

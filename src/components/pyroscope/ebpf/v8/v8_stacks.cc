@@ -5,13 +5,13 @@ namespace {
 
 constexpr size_t v8_interpreter_returns_max = 64;
 
-// The words of a frame lie so many bytes below its frame pointer. Optimised frames have only the
-// first two.
+// The distance of each stack slot below the frame pointer, in bytes. Optimised frames have only the
+// first two slots.
 enum class V8Slot : uint8_t {
   context = 8,  // Frames that aren't a function's have a number instead of a context.
   closure = 16,
   bytecode = 32,
-  offset = 40,  // The offset in the bytecode; baseline code keeps its feedback here.
+  offset = 40,  // The bytecode offset; in baseline code, the feedback data.
   feedback = 48,
 };
 
@@ -20,7 +20,7 @@ uint64_t v8_slot(const MachineFrame& frame, V8Slot slot) {
   return frame.stack.word(frame.registers.frame_pointer - static_cast<uint64_t>(slot)).value_or(0);
 }
 
-// Returns the caller of code that has no frame, and has pushed so many words.
+// Returns the caller's registers for code without a stack frame that has pushed `pushed` words.
 Registers v8_frameless_caller(const MachineFrame& frame, uint64_t pushed) {
   const uint64_t at = frame.registers.stack_pointer + pushed * sizeof(uint64_t);
   return {.frame_pointer = frame.registers.frame_pointer,
@@ -66,7 +66,7 @@ std::shared_ptr<const V8Stacks::Bytecode> V8Stacks::find_bytecode(const MachineF
   constexpr size_t header_bytes = 48;
   const auto identify = [&] { return heap_.fields(bytecode, 0, header_bytes); };
   return bytecodes_.find(bytecode, frame.time, identify, [&]() -> std::shared_ptr<Bytecode> {
-    // Unlike young closures, the feedback of a function stays where it is.
+    // A function's feedback vector keeps its address, while the GC moves young closures.
     constexpr uint64_t feedback_shared = 24;
     for (const uint64_t shared :
          {shared_in(frame), heap_.field(v8_slot(frame, V8Slot::offset), feedback_shared),
@@ -136,7 +136,7 @@ std::optional<Registers> V8Stacks::read_built_in(const MachineFrame& frame,
     if (frame.halt == Halt::call && interpreter_returns_.size() < v8_interpreter_returns_max)
       interpreter_returns_.insert(frame.registers.instruction);
   }
-  // The offset counts from the value that refers to the bytecode.
+  // V8's stored offset counts from the tagged pointer to the bytecode array.
   add_unoptimised(frame, bytecode,
                   int64_t{V8Heap::integer(offset)} + 1 - heap_.layout().bytecode_data, functions);
   return std::nullopt;

@@ -28,11 +28,12 @@ class V8Stacks final : public VirtualMachine {
     std::shared_ptr<const ScriptFunction> function;
     OffsetTable positions;
   };
-  // Returns null for addresses in files.
+  // Returns the V8 code at an address, or null if the address lies in a mapped file.
   const V8Code* code_at(const MachineFrame& frame, uint64_t address);
   // Returns 0 unless the value is the shared part of a function that has bytecode.
   uint64_t bytecode_of(uint64_t shared);
-  // Returns the shared part of the closure in the frame, which may be anything if that has moved.
+  // Returns the SharedFunctionInfo of the frame's closure, which is garbage if the closure has
+  // moved.
   uint64_t shared_in(const MachineFrame& frame);
   // Tells whether the frame pointer certainly belongs to another function than this code.
   bool is_of_another(const MachineFrame& frame, const V8Code& code);

@@ -25,7 +25,7 @@ class ByteSource {
   // blocks. It is fast if positions increase or repeat the last one.
   virtual Result<size_t> read(int64_t position, std::span<char> into) = 0;
 
-  // Of a compressed file, only the bytes in `packed` are used.
+  // For a compressed file, only the byte range `packed` is read.
   static std::unique_ptr<ByteSource> create(int descriptor, Compression compression,
                                             TarHeaders headers = TarHeaders::kept,
                                             Range packed = whole_file);

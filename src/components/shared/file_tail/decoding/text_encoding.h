@@ -26,7 +26,7 @@ class TextEncoding {
   // Returns the end of the first line without its newline, or npos. `text` begins at the start of a
   // character.
   size_t find_newline(std::string_view text) const;
-  // Returns the end of the last newline, or 0.
+  // Returns the offset just after the text's last newline, or 0 if it has none.
   size_t end_of_last_line(std::string_view text) const;
   // Appends the line as UTF-8 without a trailing carriage return. Invalid bytes become U+FFFD.
   void append_decoded(std::string& out, std::string_view line);

@@ -15,12 +15,12 @@ namespace alloy::file_tail {
 class UnpackingTurns {
  public:
   static constexpr size_t turns_max = 4;
-  // A reader that doesn't renew its turn for this long may hang on a mount, so it no longer counts
-  // towards the limit. It keeps its turn, since it may just be unpacking up to a far position.
+  // A reader that doesn't renew its permit to unpack for this long may hang on a mount, so it stops
+  // counting towards the limit. It keeps the permit, as it may just be unpacking to a far offset.
   static constexpr Duration renewal_timeout = 30s;
 
-  // Begins or renews the reader's turn. Otherwise `wake` is called when one is free for it. Waiting
-  // readers are woken in the order of their paths, which is that of dated archives.
+  // Grants or renews the reader's permit to decompress. If none is free, `wake` is called once one
+  // is. Waiting readers are woken in path order, which is the order of dated archives.
   bool take(const void* reader, const std::string& path, SteadyTime now,
             std::function<void()> wake);
   // Ends the reader's turn or its wait.

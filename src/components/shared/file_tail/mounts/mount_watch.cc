@@ -62,7 +62,7 @@ bool HangingMounts::has(std::string_view path) const {
 bool HangingMounts::concern(std::string_view path) const {
   if (folders_.empty()) return false;
   if (has("/")) return true;
-  constexpr int links_max = 40;    // This is the kernel's limit.
+  constexpr int links_max = 40;    // The kernel follows at most this many symlinks per path.
   std::vector<std::string> parts;  // The remaining path components, in reverse order.
   const auto go_through = [&parts](const std::filesystem::path& way) {
     const std::vector<std::string> more(way.begin(), way.end());

@@ -201,7 +201,7 @@ RotationContext find_context(Directories& directories, const std::string& path) 
     if (!entry.is_folder && !is_linked_olddir(folder, entry)) continue;
     if (!is_named_for_rotated(entry.name) && ++count > folders_max) continue;
     const auto listing = directories.list(folder + entry.name);
-    // The first copy in an empty folder has to be noticed before the log is truncated.
+    // Empty folders for rotated files count too, to see the first copy before the log is truncated.
     const bool awaits_first = listing->empty() && is_named_for_rotated(entry.name);
     // If a log with the same name exists there, the rotated files belong to it.
     if (awaits_first ||
@@ -242,7 +242,7 @@ std::string_view name_before_compression(std::string_view path) {
 Compression compression_by_name(std::string_view path) { return split_ending(path).second; }
 
 Compression compression_of(const FoundFile& file) {
-  // A draft is ignored until it has its final name.
+  // An archive that ends in ".tmp" is ignored until it has its final name.
   const Compression named = compression_by_name(file.path);
   if (named != Compression::none || file.path.ends_with(".tmp") || !is_archive(file.file.get()))
     return named;

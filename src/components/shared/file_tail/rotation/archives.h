@@ -83,7 +83,7 @@ class ArchiveReader final : private ByteSource {
   Archive archive_;
   bool has_failed_ = false;
   std::unique_ptr<ByteSource> source_;
-  // Most comparisons only need the two ends of the text.
+  // The two ends of the unpacked text, which are enough for most comparisons.
   std::string beginning_;
   std::string ending_;
   std::optional<int64_t> size_;

@@ -56,7 +56,7 @@ std::vector<std::string> distant_originals(Directories& directories, const std::
 std::string final_path_of(const std::string& path, const FileInfo& file) {
   const std::string_view name = name_in(path);
   const size_t dot = name.rfind('.');
-  // A log may have such a name too, so a file that stays is read after all.
+  // A real log may have a name like a temporary file, so one that stays this long is read.
   if (Duration(file_time_now() - file.born_ns) > 5min) return "";
   if (name.starts_with('.') && dot > 1 && name.size() - dot == std::string_view(".XXXXXX").size())
     return folder_of(path) += name.substr(1, dot - 1);

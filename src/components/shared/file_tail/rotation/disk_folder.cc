@@ -22,7 +22,7 @@ bool has_counter_between_dots(std::string_view name, const Folder& folder) {
 
 bool is_packed(const FoundFile& file) { return compression_of(file) != Compression::none; }
 
-// Removes the archives that are named like plain files. Those with .tmp are unfinished.
+// Filters out archives that are named like plain files. Those ending in .tmp are unfinished.
 std::vector<FoundFile> without_archives(const Turn& turn, std::vector<FoundFile> files) {
   std::erase_if(files, [&](const FoundFile& file) {
     return file.path.ends_with(".tmp") ? is_archive(file.file.get())
@@ -47,7 +47,7 @@ void DiskFolder::find_paths() {
   if (turn_.is_compressed()) return;
   const std::vector<ReadMark> marks = turn_.marks().find(turn_.key);
   if (marks.empty()) return;
-  // Any file may establish the form of rotated names, but only the newest can show that it changed.
+  // Any file may reveal the naming scheme of rotated files, but only the newest can change it.
   if (proven_name().empty()) learn_proven_name(marks);
   if (!proven_name().empty()) learn_proven_name({marks.back()});
 }
@@ -122,7 +122,7 @@ bool DiskFolder::has_content_of_log(const FoundFile& found, const std::vector<Re
     const bool is_noted = mark.is_possible_copy() && mark.seen_ns() >= marks.back().begun_ns();
     if (mark.is_only_known() && !is_noted) continue;
     if (!is_noted && is_same_file(found, read)) return !turn_.state.is_at_path(found.info.inode);
-    // The mark of a finished file names its plain copy, if there is one.
+    // A finished file's ReadMark already refers to its uncompressed copy, if there is one.
     if (mark.is_finished() && !is_noted && !is_packed(found)) continue;
     // An unpacked file has the time of its archive, which may be rounded up.
     const int64_t made =
@@ -210,13 +210,13 @@ std::vector<FoundFile> DiskFolder::find_similar(int64_t after_ns, int64_t before
 }
 
 bool DiskFolder::is_read_elsewhere(const FoundFile& found) {
-  // A reader whose labels also read the log gets its own copy, and one whose labels exclude the log
-  // doesn't take the file away.
+  // Another target on this file doesn't count if its label set also reads the live log (it gets its
+  // own copy of the lines) or excludes that log.
   const auto knows_log = [&](const std::shared_ptr<Tail>& other) {
     const PositionKey log{turn_.key.path, other->key().labels};
     return turn_.environment.is_target_key(log) || turn_.settings->leaves_out(log);
   };
-  // A log's target reads its own rotated files. Their targets wait for it, see find_log().
+  // A log's target reads the log's rotated files, so targets for those files wait; see find_log().
   const auto waits = [&] {
     const bool was_renamed = found.info.changed_ns > found.info.modified_ns;
     const std::string_view name = name_before_compression(found.path);
@@ -410,7 +410,8 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
   note_unreadable(window);
   const auto moved =
       turn_.state.is_at_path(last.identity.inode) ? std::nullopt : find_renamed(last.identity);
-  // The last file's new name is a hint, even if it lacks the log's name or a number as proof.
+  // The name that the last file was renamed to hints at how rotated files are named, even if it
+  // contains neither the log's name nor a number.
   const std::string_view hint = moved ? name_in(moved->path) : std::string_view();
   const bool has_hint = moved && !is_clearly_rotated(hint, *this);
   const RotationContext similar = around().with_similar_names();
@@ -418,7 +419,8 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
   for (const std::string& path : paths_) {
     const std::string_view own = name_in(path);
     const auto is_hinted = [&](std::string_view name) {
-      // Behind a link, the last file has kept its name, and the present one has a similar name.
+      // If the path is a symlink, the previous file kept its name, and the new one has a similar
+      // name.
       return has_hint && name != own && (path != turn_.key.path || !have_same_scheme(hint, own)) &&
              (have_same_scheme(name, hint) || (name.starts_with(own) && hint.starts_with(own)));
     };
@@ -448,8 +450,8 @@ void DiskFolder::count_unattributed(const KnownFile& last, const Window& window,
                !is_clearly_rotated(name.substr(0, name.rfind('.')), *this);
       if (info.born_ns > window.before_ns) return false;
       if (info.changed_ns > info.modified_ns || have_same_scheme(name, hint)) return true;
-      // Worker logs have names such as app.2.log, so the content must suggest a copy too. An empty
-      // log has none to compare, but its newest copy has the first number.
+      // Names such as app.2.log may also be a worker's log, so the content must suggest a copy too.
+      // An empty log has no content to compare, but its newest copy has the number 0 or 1.
       const auto counter = counter_in(own, name);
       const bool is_first = last.is_untouched() && counter && counter->value <= 1;
       return (is_first || is_unusual(file.path) || has_content_of(file, last.identity)) &&

@@ -19,13 +19,13 @@ class DiskFolder final : public Folder {
   // `turn` must outlive this object.
   explicit DiskFolder(Turn& turn) : turn_(turn), paths_{turn.key.path} {}
 
-  // Tells whether files can be opened and marked for a search. Otherwise, missing files would count
-  // as gone, so the search has to wait. Until the next find_paths(), a rotation cuts it short.
+  // Tells whether a search can open files and record their positions. If not, it must wait, or
+  // missed files would count as deleted. Until the next find_paths(), a rotation aborts the search.
   bool prepare_search();
   // Updates the folders and names of rotated files, which only become known through a rotation.
   void find_paths();
   RotationContext around() const { return {turn_.environment.directories, paths_, proven_name()}; }
-  // Works like find_between(), but for all similar names.
+  // Works like find_between(), but for all files whose names resemble the log's.
   std::vector<FoundFile> find_similar(int64_t after_ns, int64_t before_ns);
   // Tells whether the name is similar to the log's in an unusual way, and belongs to no other file.
   bool is_unusual(const std::string& path) const;
@@ -68,7 +68,7 @@ class DiskFolder final : public Folder {
   bool is_cut_short() override;
 
  private:
-  // These are the entries of the log and its rotated files, and the time of their folders.
+  // The directory entries of the log and its rotated files, and when their folders last changed.
   struct Names {
     std::optional<int64_t> changed_ns;
     std::vector<DirectoryEntry> entries = {};
@@ -102,12 +102,12 @@ class DiskFolder final : public Folder {
   std::vector<std::string> paths_;  // See RotationContext::paths.
   std::unique_ptr<Neighbours> neighbours_;
   std::optional<Names> names_at_start_;
-  Print text_at_start_;         // The log had this text when the search began.
+  Print text_at_start_;         // The log's fingerprint when the search began.
   bool was_overtaken_ = false;  // A rotation has cut the last search short.
   int repeats_ = 0;
   std::string reported_neighbour_;
   std::set<std::pair<int64_t, std::string>> other_logs_;  // Each entry is a birth time and a path.
-  std::map<uint64_t, Window> unreadable_;                 // The key is the inode.
+  std::map<uint64_t, Window> unreadable_;                 // Unreadable files by inode.
   // Each lost file is counted once, by its mtime and unread size, which survive rename and
   // compression.
   std::set<std::pair<int64_t, int64_t>> counted_;

@@ -88,7 +88,7 @@ std::vector<FoundFile> DiskFolder::find_in_ring(const FoundFile& log, Inode last
                   });
 }
 
-// Workers have such names too, so the last file must have turned up under a higher number.
+// Workers' logs are numbered too, so the last file read must have turned up under a higher number.
 std::vector<FoundFile> DiskFolder::find_in_row(const FoundFile& log, const Identity& last) {
   const std::string_view own = name_in(log.path);
   const auto pick = [&](const Listing& listing) {
@@ -112,8 +112,9 @@ std::vector<FoundFile> DiskFolder::find_in_row(const FoundFile& log, const Ident
       });
 }
 
-// web-2.1 is a file of web-2. But app.log.31-01-2024.2 stays this log's if one of its files has got
-// such a name, even beside app.log.31-01-2024.
+// Tells whether the file is rotated from another log, as web-2.1 is from web-2. But
+// app.log.31-01-2024.2 stays this log's, even beside app.log.31-01-2024, if this log has had such a
+// name.
 bool DiskFolder::is_rotated_from_neighbour(const std::string& path) {
   const std::string_view name = name_before_compression(path);
   const auto fits = [&](const std::string& own) { return is_rotated_name(own, name); };
@@ -202,7 +203,7 @@ bool DiskFolder::is_in_foreign_folder(const std::string& path) const {
   return true;
 }
 
-// Tells whether nothing can show yet where the log is rotated to, since it has always been empty.
+// Tells whether the rotation's folder can't be known yet, since the log has always been empty.
 bool DiskFolder::leaves_folder_open(const FoundFile& found) const {
   const std::string& path = found.path;
   if (compression_by_name(path) != Compression::none && ArchiveReader(found).beginning().empty())
@@ -245,8 +246,8 @@ bool DiskFolder::is_in_shared_folder(const std::string& path) const {
   });
 }
 
-// Programs give names such as app-2024-01-31.log to their daily logs. An empty log may have been
-// copied there unseen, but not slowly, and not while its rotations make app.log.1.
+// Programs name their daily logs like app-2024-01-31.log. Such a file may be an unnoticed copy of
+// an empty log, but not if it was written slowly, or if the log is rotated to app.log.1.
 bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
   const std::string_view name = name_before_compression(found.path);
   const bool is_renamed =
@@ -271,8 +272,8 @@ bool DiskFolder::is_named_unlike_rotation(const FoundFile& found) const {
   });
 }
 
-// Limits the archive to the file's text and the unseen files that were appended after it. Returns
-// false unless exactly one stream begins with what was read, which may only be a header.
+// Limits an archive to the known file's content and the unread files appended after it. Returns
+// false unless exactly one compressed stream begins with what was read, which may only be a header.
 bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
   const auto& is_target = turn_.settings->is_compressed_target;
   if (is_target && is_target(archive.file.path)) return false;
@@ -288,12 +289,13 @@ bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
     ArchiveReader stream(archive.file, {begin, whole_file.end});
     const auto has_it = [&](ReadMark mark) { return stream.has_content_of(mark.identity()); };
     if (stream.has_content_of(file.identity)) {
-      // An empty stream seems to have the text of the next one.
+      // An empty compressed stream seems to have the next one's text, so the two count as one
+      // match.
       const Range before{std::exchange(archive.packed.begin, begin), begin};
       const ArchiveReader between(archive.file, before);
       if (matches == 0 || !between.beginning().empty()) ++matches;
     } else if (matches > 0 && begin < archive.packed.end && !stream.beginning().empty()) {
-      // The log itself is in the archive just before its truncation.
+      // The archive may end with the live log's own text, copied just before the log is truncated.
       if (std::ranges::any_of(later, has_it) ||
           (log && Head::of(stream.beginning()).matches(log->bytes()) &&
            is_beginning_of(stream.content(is_stopped), log->bytes())))
@@ -304,9 +306,9 @@ bool DiskFolder::narrow_to_appended(Archive& archive, const KnownFile& file) {
   return archive.packed.begin > 0;
 }
 
-// Moves the offset in an archive past what another target has delivered, or is still reading. The
-// target of a rotated name may have found the file first: logrotate's `renamecopy` makes it after
-// the next log, and some programs write their next part under such a name.
+// Advances an archive's offset past the data that another target has delivered or is reading. A
+// target for the rotated name may have found the file first: logrotate's `renamecopy` creates it
+// after the next log, and some programs write their next part under such a name.
 std::optional<int64_t> DiskFolder::unread_by_others(const FoundFile& text,
                                                     std::optional<int64_t> offset) {
   if (!offset) return offset;
@@ -319,7 +321,7 @@ std::optional<int64_t> DiskFolder::unread_by_others(const FoundFile& text,
   for (const FoundFile& file : list_rotated()) {
     const std::string plain = folder_of(file.path) += name_before_compression(file.path);
     for (const ReadMark mark : turn_.marks().find({plain, turn_.key.labels})) {
-      // A job may write the same text again, but not at the same time.
+      // A job may write the same text again, so the modification time has to match too.
       const bool has_its_time =
           text.kept_time_ns != 0 && mark.modified_ns() / 1000 == text.kept_time_ns / 1000;
       const bool is_its_part = file.path == text.path && !mark.is_only_known() &&
@@ -369,7 +371,7 @@ std::optional<Window> DiskFolder::take_readable() {
 // An empty file has no text to identify it. But a rotation deletes the oldest files first, so it is
 // still there if the one before it is, or if the log has fewer rotated files than are kept.
 bool DiskFolder::has_kept_empty_file(const ReadHistory& history) const {
-  constexpr size_t usually_kept = 4;  // This is the default of the kubelet and of logrotate.conf.
+  constexpr size_t usually_kept = 4;  // The default file count of the kubelet and logrotate.conf.
   const KnownFile& empty = history.last();
   const int64_t watched = std::max({empty.searched_until_ns(), empty.modified_ns,
                                     history.modified_ns, turn_.marks().unwatched_since_ns()});
@@ -377,7 +379,7 @@ bool DiskFolder::has_kept_empty_file(const ReadHistory& history) const {
     // A leftover from long ago proves nothing, unless the rotation still renames it.
     if (file.info.modified_ns <= watched)
       return file.info.changed_ns >= empty.identity.born_ns - second_ns;
-    // logrotate's renamecopy makes the copy after the next log, and the kubelet the archive.
+    // logrotate's renamecopy and the kubelet create the new log before the copy or archive.
     const auto copy = open_found(file.path);
     const auto is_known = [&](const FoundFile& text) {
       return text.info.size > 0 && known_part(history, text) == text.info.size;

@@ -45,17 +45,18 @@ bool DiskFolder::prepare_search() {
     turn_.is_hindered = true;
     turn_.report_once("can't look for rotated files", room.error().message());
   }
-  // The text is sampled first, because a copy only proves its name once the log has lost that text.
+  // Sample the log's text first: a copy only proves to be a rotation once the log has lost that
+  // text.
   text_at_start_ = sample_text(turn_.key.path);
   find_paths();
-  // A log may be rotated faster than it is searched, and a removed target has no further turn.
+  // Retries are limited: a log may rotate faster than it is searched. A removed target gets none.
   constexpr int repeats_max = 3;
   repeats_ = std::exchange(was_overtaken_, false) ? repeats_ + 1 : 0;
   if (repeats_ < repeats_max && !turn_.state.is_retired()) names_at_start_ = list_names();
   return !turn_.is_hindered;
 }
 
-// A search looks at the folder many times, and after a rotation the answers don't fit together.
+// A search reads the folder many times, so a rotation meanwhile makes its findings inconsistent.
 bool DiskFolder::has_rotated_meanwhile() {
   if (!names_at_start_) return false;
   if (!has_lost_text(turn_.key.path, text_at_start_)) {

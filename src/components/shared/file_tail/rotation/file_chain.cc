@@ -129,7 +129,7 @@ bool FileChain::open(LogFile& file, FoundFile found) {
     turn_.failed = found.info;
     return false;
   }
-  // While a copy is open in its place, any other file may get the mark's inode.
+  // While a copy is open instead of the original, another file may reuse the stored inode.
   turn_.environment.open_files.set_open(file.mark(), file.open_inode() == file.mark().inode());
   // No notification reports a rotation that happened before the file was watched.
   if (found.path == turn_.key.path && !note_place(found.info.inode)) turn_.has_news = true;
@@ -189,16 +189,16 @@ void FileChain::add_all(std::vector<Unread> unread) {
     // checked, since an old mark may have its inode number.
     if (file.info.links > 0 && open_files.find_other(file, turn_.tail) != nullptr) continue;
     const int64_t born = file.info.born_ns;
-    // The file has to be recognised later, whatever happens to it.
+    // The file's first bytes are recorded, so that it can be recognised after any rotation.
     const Head head = Head::of_file(file.bytes(), file.text_size());
-    // An archive may be younger than the files that follow it, so it doesn't move the next search.
+    // An archive may be newer than the files after it, so its time doesn't advance the next search.
     const int64_t seen = file.info.links > 0 || empty() ? 0 : last().known().searched_until_ns();
     if (add(std::move(file), offset, born, {.inode = {}, .head = head}))
       last().mark().set_seen_ns(seen);
   }
 }
 
-// The last file gets a new mark, because its mark must also sort after those of the inserted files.
+// The last file's position is stored anew, because it must sort after those of the inserted files.
 void FileChain::insert_before_last(std::vector<Unread> unread, FoundFile at_path) {
   ASSERT(!unread.empty());
   const std::unique_ptr<LogFile> before = std::move(files_.back());
@@ -293,7 +293,7 @@ void FileChain::mark_finished(const FoundFile& copy, int64_t offset, int64_t see
   const int64_t size = copy.text_size();
   for (ReadMark other : turn_.marks().find_inode(info.inode, turn_.key.labels)) {
     if (!is_same_file(copy, other)) continue;
-    // A copy may have grown since it was marked.
+    // A rotated copy may have grown since it was recorded as read.
     if (other.offset() < offset && std::ranges::find(finished_, other) != finished_.end()) {
       other.set_offset(offset);
       other.set_print(Print::of_file(copy.bytes(), size));
@@ -330,7 +330,7 @@ int64_t FileChain::known_text_size(const FoundFile& archive) const {
   int64_t known = 0;
   for (const ReadMark text : finished_) {
     const int64_t end = text.print().end();
-    // The text only counts as read if no kill can have come before its lines were delivered.
+    // The text only counts as read if a kill can't have interrupted the delivery of its lines.
     const bool is_safe = (!empty() && last().is_open()) || (before && before->offset() >= end);
     if (!text.is_only_known() || end <= known || !is_safe) continue;
     ArchiveReader reader({{.file = Descriptor(::dup(archive.file.get())), .info = archive.info},
@@ -353,7 +353,7 @@ void FileChain::leave() {
   turn_.marks().set_followed(turn_.key, false);
   const bool begins_anew = turn_.state.begins_anew() && !turn_.is_compressed();
   const bool keeps_position = turn_.is_compressed() || (!begins_anew && !turn_.is_missing);
-  // A target that returns resumes as after a restart, even if the file is rotated until then.
+  // A removed target that is added again resumes as after a restart, even if the file was rotated.
   if (auto last = turn_.state.current(); last && keeps_position && !turn_.is_compressed())
     last->set_unfinished();
   turn_.state.forget(keeps_position ? TargetState::Position::stays : TargetState::Position::goes);
@@ -368,7 +368,7 @@ void FileChain::leave() {
 }
 
 void FileChain::show() {
-  // A missing log keeps its position until all is delivered, so that the next run knows about it.
+  // A missing log keeps its position until all lines are delivered, so a restart knows about it.
   const auto has_rest = [](const auto& file) {
     const bool is_read =
         !file->is_open() || file->has_ended() || file->position() >= file->text_size();

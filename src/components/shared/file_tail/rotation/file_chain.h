@@ -37,10 +37,10 @@ class FileChain {
   bool load();
   // Works like load(), but takes the marks of a former target with this path and other labels.
   bool load_from_other_labels();
-  // Gives the marks to another key.
+  // Moves the files' stored read state to another position key.
   void move_to(const PositionKey& key);
 
-  // Opens the file that a mark refers to.
+  // Opens the file that a stored read position refers to.
   bool open(LogFile& file, FoundFile found);
   // Stores the log's physical location (see place_of()). Returns false if the file has left the
   // path.
@@ -59,16 +59,17 @@ class FileChain {
 
   // Closes a file that will get no more lines.
   void let_go(LogFile& file);
-  // Closes the only file, which is settled, and leaves it as load() does.
+  // Closes the only file and keeps it unopened, as after load(). All lines read must be
+  // acknowledged.
   void close_last();
-  // Takes a file out of the chain. Its mark stays for a while, to recognise it.
+  // Removes a file from the chain. Its read state is kept for a while, to recognise the file.
   void finish(LogFile& file);
   // Removes a file that can't be found from the chain, and counts its undelivered bytes as lost.
   void drop(LogFile& file, std::string_view why);
-  // Marks a copy as read, since a target of its own may be found for it.
+  // Marks a copy of the log as read, since it may later become a target itself.
   void mark_as_read(const FoundFile& copy) { mark_finished(copy, copy.text_size()); }
-  // Remembers the content of a file that this target leaves out. A target of its own still reads
-  // it.
+  // Remembers the content of a file that this target skips. A target that names the file itself
+  // still reads it.
   void mark_as_left_out(const FoundFile& file) { mark_finished(file, 0); }
   // Remembers a file that begins like the last file. It may be the log of a worker with the same
   // banner, so it only counts as read once the last file has been truncated.
@@ -77,7 +78,7 @@ class FileChain {
   void mark_text(LogFile& file);
   // Logs and counts bytes of a file that were never read.
   void count_lost(const LogFile& file, int64_t bytes, std::string_view why);
-  // Cleans up after the target was removed. Its marks stay, in case it comes back.
+  // Cleans up after the target was removed. Its read positions stay, in case it comes back.
   void leave();
   // Lets other threads see how far the last file has been read.
   void show();

@@ -110,8 +110,8 @@ class Print {
 
   int64_t end() const { return end_; }
   uint64_t bits() const { return bits_; }
-  // Tells whether the file has the same bytes there. A shorter file only has to match as far as it
-  // goes.
+  // Tells whether the file has the same bytes in the fingerprinted range. A shorter file only has
+  // to match as far as it goes.
   bool agrees(Bytes file) const;
 
   friend bool operator==(const Print&, const Print&) = default;
@@ -121,16 +121,17 @@ class Print {
   uint64_t bits_ = 0;  // The size and hash are packed as in Head; 0 means unknown.
 };
 
-// A WholeText describes all that was read of a file. Each run of a job may write a log with the
-// same beginning, end and size. The size and the hash are packed into 64 bits; zero means unknown.
-// Beyond header_bytes_max, it has the sum of the hashes of whole blocks, which can be continued.
+// A fingerprint of all that was read of a file, since each run of a job may write a log with the
+// same beginning, end and size. Size and hash are packed into 64 bits; zero means unknown. Beyond
+// header_bytes_max, the hash is the sum of the hashes of whole blocks, so it can be extended.
 struct WholeText {
   static constexpr uint64_t size_mask = 2 * header_bytes_max - 1;
   static constexpr int64_t block_bytes = 4096;
 
-  // The result is unknown if the file is shorter, or has holes, which may be filled at any time.
+  // Fingerprints the first `size` bytes. The result is unknown if the file is shorter, or has
+  // holes, which may be filled at any time.
   static WholeText of_file(Bytes file, int64_t size);
-  // Describes the file up to `end`, unless that takes more than a look at the lines just read.
+  // Extends the fingerprint to `end`, unless that needs more than the lines just read.
   WholeText grown(Bytes file, int64_t end) const;
   int64_t size() const {
     const auto stored = static_cast<int64_t>(bits & size_mask);
@@ -144,7 +145,8 @@ struct WholeText {
 struct Identity {
   Inode inode;
   Head head = {};
-  // Inodes are reused, so without a head and a birth time the file must not be newer than this.
+  // Inodes are reused, so if neither the first bytes nor the birth time are known, the file must
+  // not be newer than this time.
   int64_t born_max_ns = 0;
   int64_t born_ns = 0;  // The birth time of the inode, or 0 if it is unknown.
   Print print = {};

@@ -11,7 +11,7 @@ std::string path_before_compression(const std::string& path) {
   return path.substr(0, path.rfind('/') + 1) += name_before_compression(path);
 }
 
-// Returns the marks of the file or, for an archive, those of the file that it was made of.
+// Returns the stored read positions of the file or, for an archive, of its original.
 std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
   if (compression_of(file) == Compression::none) {
     std::vector<ReadMark> found = marks.find_inode(file.info.inode);
@@ -21,7 +21,7 @@ std::vector<ReadMark> marks_of(const FoundFile& file, ReadMarks& marks) {
   ArchiveReader archive(file);
   std::vector<ReadMark> found = marks.find_beginning(archive.beginning());
   std::erase_if(found, [&](ReadMark mark) {
-    // The mark is only read once, because its reader moves it on meanwhile.
+    // The read record is copied once, because its reader may advance it meanwhile.
     const Identity read = mark.identity();
     // Logs may begin alike, so a partial match of the content only counts if the name matches too.
     return !archive.has_content_of(read) ||

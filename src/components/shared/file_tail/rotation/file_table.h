@@ -1,9 +1,9 @@
 // Lists the files that all components of the program read or ask for. A target consults it before
 // it treats a file as rotated from its log, so that it sends no other log under its labels.
 //
-// Two targets may send one file to different places, so each has its own marks. A new target
-// resumes from the marks of its log if their reader has left it, whatever that reader's component,
-// path and labels were. log_traces.h finds these marks.
+// Two targets may send one file to different places, so each has its own read positions (marks). A
+// new target resumes from its log's marks if their reader has left, whatever that reader's
+// component, path and labels were. log_traces.h finds these marks.
 #pragma once
 
 #include <atomic>
@@ -24,7 +24,7 @@
 
 namespace alloy::file_tail {
 
-// A component has its first targets within this time.
+// A component is expected to get its first targets within this time.
 inline constexpr int64_t first_targets_ns = 3 * second_ns;
 
 // The class is thread-safe.
@@ -53,10 +53,10 @@ class FileTable {
   };
   // The section stays in the table as long as the result lives.
   [[nodiscard]] std::shared_ptr<const Section> add(Section section);
-  // Notes that a component has stopped. Other components may resume from the marks in its folder.
+  // Notes that a component has stopped. Others may resume from the read positions in its folder.
   void leave(const Section& section);
-  // Waits until no line of a stopped component with this folder is under way, since it still moves
-  // the marks. Call it before they are opened again.
+  // Waits until a stopped component with this folder has no lines in flight, since they still move
+  // its saved positions. Call it before those are opened again.
   Task<> await_former_run(std::string folder, Clock* clock, StopToken stop);
 
   // A path that a component is about to read, with the outcome of hand_over().
@@ -64,13 +64,13 @@ class FileTable {
     PositionKey key;
     std::optional<FileInfo> file;
     Duration waited = Duration::zero();
-    bool is_repeated = false;  // The last search found no marks for this path.
+    bool is_repeated = false;  // An earlier search found no saved position.
     bool has_to_wait = false;
     std::string awaited = {};  // The claiming component's own target of this path must end first.
     std::string from = {};     // The folder whose marks were taken over.
   };
-  // Finds the marks that earlier runs have left, before the first hand_over(). Returns their
-  // targets that have no file any more, since no search finds these. The call blocks.
+  // Finds the read positions that earlier components have left, before the first hand_over().
+  // Returns their targets whose file is gone, since no search finds these. The call blocks.
   std::vector<PositionKey> find_left(const Section& heir, const HangingMounts& hanging);
   // Tells whether a former component had a target with these labels.
   bool have_left_labels(const std::string& labels);
@@ -84,7 +84,7 @@ class FileTable {
     // Tells whether a pattern would find the path if it had a file.
     std::function<bool(const PositionKey& key)> would_find;
   };
-  // Gives `heir` the marks of the targets that have read these logs and have left them. Blocks.
+  // Gives `heir` the read progress of targets that used to read these logs. Blocks.
   void hand_over(const Heir& heir, std::vector<Claim>& claims);
 
   // Registers the patterns of a local.file_match while the result lives, because its targets only
@@ -101,7 +101,7 @@ class FileTable {
   };
   // Tells whether the file, which may be compressed, is known as that of another log. Blocks.
   bool is_of_other_log(const FoundFile& file, const Log& log) const;
-  // Tells whether a component asks for the path, and is yet to get marks for it.
+  // Tells whether a component wants the path, but has no read state for it yet.
   bool is_awaited(const std::string& path) const;
   // Returns the other logs with the same file name that running components have positions for.
   std::vector<std::string> namesakes_of(const std::string& path) const;
@@ -110,7 +110,7 @@ class FileTable {
 
   // A component that ends takes its metrics with it, so another one counts its last losses.
   void leave_lost_bytes(const std::string& path, uint64_t bytes);
-  // Tells, once, whether the loss that the path's marks show was passed to leave_lost_bytes().
+  // Tells whether the path's lost bytes were already passed to leave_lost_bytes(); true only once.
   bool has_counted(const std::string& path);
   uint64_t take_lost_bytes() { return lost_bytes_.exchange(0); }
 
@@ -135,7 +135,7 @@ class FileTable {
   std::atomic<uint64_t> departures_ = 0;
   Mutex handover_mutex_;  // Lock this mutex before mutex_.
   std::set<std::string> searched_ GUARDED_BY(handover_mutex_);
-  // The folder of a former component stays closed until one of its ReadMarks::keys() is claimed.
+  // A removed component's folder, which is only opened once a target claims one of its `keys`.
   struct Left {
     std::string folder;
     std::vector<uint64_t> keys;  // The keys are sorted.

@@ -15,9 +15,9 @@ namespace {
 constexpr size_t left_folders_max = 1000;
 // After this time, the former reader is stopped, and its lines in flight are read again.
 constexpr Duration handover_wait_max = 30s;
-// A load waits this long for the lines that a component has left under way before it returns.
+// When a component is added again, a load waits this long for its former lines in flight.
 constexpr Duration former_run_wait_max = 10s;
-// Two components learn of one change of their targets within this time.
+// A change of targets reaches two components at most this far apart.
 constexpr Duration targets_skew_max = 250ms;
 
 // Holds one target's progress in a log. Positions from Grafana Alloy come without marks.
@@ -37,7 +37,7 @@ struct Reading {
   }
 };
 
-// A path under which a component knows a log. Marks only have its key, so `text` may be empty.
+// A path under which a component knows a log. Only its hash is stored, so `text` may be empty.
 struct FormerPath {
   const FileTable::Section* section;
   uint64_t key;
@@ -58,7 +58,8 @@ std::vector<Reading> readings_of(const FormerPath& path, const std::string& labe
   };
   for (const auto& [each, text] : section.positions->all_of(path.text))
     add(each, marks.find(each), each.labels == labels);
-  // Marks may lack an entry in positions.yml after a kill, or if their path has no file any more.
+  // Stored read offsets may lack an entry in positions.yml after a kill, or if the path has no
+  // file.
   for (const uint64_t wanted :
        {ReadMarks::key_of(labels), unlisted.empty() ? 0 : unlisted.back().labels_key()}) {
     std::vector<ReadMark> found = unlisted;
@@ -97,7 +98,7 @@ void forget_handed_on(const FileTable::Section& heir, const PositionKey& kept) {
   }
 }
 
-// Tells whether the last file only counts as finished because its path has lost it.
+// Tells whether the last file only counts as finished because it is no longer at its path.
 bool has_lost_its_file(const Reading& reading, const FileTable::Claim& claim) {
   if (reading.marks.empty()) return false;
   const ReadMark last = reading.marks.back();
@@ -119,7 +120,7 @@ std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTab
                 [&](const Reading& each) { return each.looked_ns() < latest - 60 * second_ns; });
   const Reading& slowest = *std::ranges::min_element(readings, {}, &Reading::progress);
   heir.marks->succeed(*slowest.section->marks);
-  // A position without marks can only be matched to a file by the time when it was saved.
+  // A position without a saved file identity can only be matched to a file by when it was saved.
   const int64_t saved = slowest.section->marks->inherited_ns();
   const bool has_file =
       saved == heir.marks->inherited_ns() || (claim.file && claim.file->born_ns <= saved);
@@ -134,7 +135,7 @@ std::vector<Reading> follow_slowest(std::vector<Reading> readings, const FileTab
   heir.positions->put(claim.key,
                       std::to_string(copied.empty() ? slowest.position : copied.back().offset()));
   claim.from = slowest.section->folder;
-  // The marks stay, since their component may only be late in asking for the file.
+  // The old component keeps its read state, since it may only be late in asking for the file.
   for (Reading& each : readings) {
     if (each.marks.empty()) continue;
     each.marks.back().set_published(each.position);
@@ -225,7 +226,8 @@ class Handover {
     }
   }
 
-  // Frees the marks under the component's former paths, which would count as other files' marks.
+  // Frees the read state under the component's former paths, where it would seem to be other
+  // files'.
   void forget_replaced() {
     for (const PositionKey& key : replaced_keys_) own_.positions->remove(key);
     // After a kill, a position without marks would pass for one that Grafana Alloy has left. If the
@@ -328,8 +330,8 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
   const auto running = sections();
   for (const auto& section : running)
     std::erase_if(left_, [&](const Left& left) { return left.folder == section->folder; });
-  // A component that ended about when this one began may be its predecessor even if no log shows
-  // that in time, so its first start is inherited.
+  // A component that ended about when this one began may be its predecessor, even if no log file
+  // proves that yet, so this one inherits its first start time.
   for (const Left& left : left_)
     if (std::abs(heir.section.begun_ns - left.ended_ns) <= discovery_time_max / 1ns)
       heir.section.marks->begin_with(left.first_run_ns, left.ended_ns);
@@ -343,7 +345,7 @@ void FileTable::hand_over(const Heir& heir, std::vector<Claim>& claims) {
       if (looks_at_files && (claim.is_repeated || claim.has_to_wait || !claim.from.empty()))
         continue;
       std::optional<LogTraces> traces;
-      // A path without a file is only a guess from rotated names, as old/app.log is.
+      // A path that has no file, such as old/app.log, is only guessed from rotated files' names.
       if (looks_at_files && claim.file && !handover.is_past_of_a_log(path))
         traces.emplace(heir.directories, path);
       const uint64_t place = place_of(path);

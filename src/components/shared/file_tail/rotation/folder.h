@@ -16,12 +16,12 @@ struct Window {
   int64_t begun_ns = 0;  // Files created from this time to `after_ns` may continue another file.
   int64_t after_ns = 0;
   int64_t before_ns = 0;
-  int64_t written_ns = 0;  // Archives whose content was last changed until then have been read.
+  int64_t written_ns = 0;  // Archives last modified up to this time have been read.
 };
 
 struct Unread {
   FoundFile file;
-  int64_t offset = 0;  // Earlier data was read from another file.
+  int64_t offset = 0;  // The data before this offset was read from another file.
 };
 
 using FileFilter = std::function<bool(const FoundFile&)>;
@@ -42,8 +42,8 @@ class Folder {
   virtual std::optional<FoundFile> find_copy(
       const CopyWanted& wanted, const std::function<bool(const FoundFile&)>& is_alike) = 0;
   virtual std::vector<FoundFile> find_between(int64_t after_ns, int64_t before_ns) = 0;
-  // If the log is a hard link that has moved on from `last` in a ring of files, which are reused
-  // and so keep their birth times, returns those that were written after this time.
+  // If the log is a hard link that has moved on from `last` within a ring of reused files (whose
+  // birth times never change), returns the files written after the given time.
   virtual std::vector<FoundFile> find_in_ring(const FoundFile& /*log*/, Inode /*last*/, int64_t) {
     return {};
   }

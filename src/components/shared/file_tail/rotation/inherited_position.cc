@@ -16,7 +16,7 @@ struct Inherited {
   int64_t offset = 0;
   int64_t saved_ns = 0;
   bool is_replaced = false;  // The file has left the path since the position was saved.
-  bool fits_log = false;     // A line of the file under the path ends at the offset.
+  bool fits_log = false;     // The offset is at a line end in the current log file.
   bool takes_unusual_names = false;
 };
 
@@ -74,7 +74,7 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
   };
   std::vector<FoundFile> older = folder.find_similar(0, saved);
   std::erase_if(older, is_other);
-  // If no text was read, only the log's inode can be found again.
+  // At offset 0, no content is known, so the log can only be recognised by its inode.
   const bool has_grown = !older.empty() && older.back().info.modified_ns > saved;
   if (offset == 0) {
     if (!position.is_replaced || older.empty()) return std::nullopt;
@@ -84,7 +84,7 @@ std::optional<KnownFile> find_owner(const Inherited& position, Turn& turn, DiskF
         turn.settings->tail_from_end && archives.empty() && log.info.changed_ns > saved;
     return was_skipped ? std::optional(read_up_to(log, log.info.size, saved)) : std::nullopt;
   }
-  // The log has either grown since, or was most likely read to its end.
+  // The log has either grown since the position was saved, or was most likely read to its end.
   const auto is_likely = [&](const FoundFile& file) {
     return (file.info.modified_ns > saved || file.info.size == offset) &&
            ends_line_at(file, offset);
@@ -162,8 +162,8 @@ int64_t size_rotated_before(const Inherited& position, Turn& turn, DiskFolder& f
   return plain.size;
 }
 
-// A log may also be newer than its position because both were copied, for example to a new disk.
-// If nothing was read, any other log gets a mark, so that its rotated files are searched for.
+// A log may be newer than its stored position because both were copied, e.g. to a new disk. If
+// nothing was read, any other log is recorded, so that its rotated files are searched for.
 bool is_same_log(const FoundFile& file, int64_t offset, int64_t saved_ns) {
   if (offset > 0 && file.info.born_ns < saved_ns + second_ns) return true;
   const auto folder = inspect(folder_of(file.path));
@@ -197,7 +197,7 @@ bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& f
       (turn.environment.positions.get(turn.key) == "0" &&
        (!turn.settings->tail_from_end || (born > saved && !is_past_of_a_target(turn))));
   if (!has_position || saved == 0 || turn.is_compressed()) return false;
-  // A file that has come from another target's path has a mark already.
+  // A file that was moved here from another target's path already has a saved position.
   if (at_path != nullptr && (!at_path->info.is_birth_known ||
                              turn.environment.open_files.find_other(*at_path, turn.tail)))
     return false;

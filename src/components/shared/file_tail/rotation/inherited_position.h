@@ -6,8 +6,8 @@
 
 namespace alloy::file_tail {
 
-// Adds the mark that this program would have left in place of the position. Returns false if there
-// is no such position, or if it simply belongs to `at_path`, which may be null. Blocks.
+// Converts a position of Grafana Alloy or Promtail into our own saved read position. Returns false
+// if there is none, or if it simply belongs to `at_path`, which may be null. Blocks.
 bool mark_inherited_position(Turn& turn, const FoundFile* at_path, DiskFolder& folder);
 
 }  // namespace alloy::file_tail

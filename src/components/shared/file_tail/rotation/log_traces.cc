@@ -55,7 +55,7 @@ std::set<uint64_t> LogTraces::find_readers(ReadMarks& marks) const {
     });
     if (found.empty()) continue;
     const uint64_t path = found.back().path_key();
-    // A log only moves with its newest file, and a rotated file may have its own target.
+    // A log only counts as moved if its newest file has; a rotated file may have its own target.
     const std::vector<ReadMark> log = marks.find_key(path);
     if (is_at_path(file) ? !log.empty() && log.back() == found.back()
                          : marks.place(path) != place_of(file.path))

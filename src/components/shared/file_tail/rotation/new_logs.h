@@ -1,5 +1,5 @@
-// Notes each log at once, since positions.yml only names it after the next save. Marks hold hashes
-// of paths, so after a kill nothing else would lead to a log that has no file any more.
+// Records the path of each new log at once, as positions.yml only gets it at the next save. The
+// offsets file only has hashes of paths, so after a kill a log without a file would be forgotten.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ class NewLogs {
   // Returns the noted keys. Some may be wrong, so the caller has to check that they have marks.
   std::vector<PositionKey> candidates() const;
 
-  // A save takes the size before it collects the positions, and removes that much afterwards.
+  // A save reads this size, collects the positions, and then removes that many leading bytes.
   size_t size() const;
   Result<> remove_first(size_t bytes);
 

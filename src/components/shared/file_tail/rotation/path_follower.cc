@@ -28,8 +28,8 @@ bool PathFollower::start() {
   struct stat link = {};
   is_link_ = ::lstat(turn_.key.path.c_str(), &link) == 0 && S_ISLNK(link.st_mode);
   auto found = open_at_path();
-  // An earlier run may have skipped the archive without checking who has read its text. If a
-  // rotation has renamed it since, that check is up to the target of its new name.
+  // An earlier process may have skipped the archive without checking who has read its content. If a
+  // rotation has renamed it since, the target of its new name makes that check.
   if (turn_.is_compressed() && files_.size() == 1 && files_.last().position() == 0) {
     const KnownFile archive = files_.last().known();
     const auto renamed = folder_.find_renamed(archive.identity);
@@ -94,7 +94,7 @@ void PathFollower::follow_path() {
   }
   // The log may have been rotated just before its target was removed.
   if (turn_.state.is_retired() && turn_.state.size_at_retirement(info->inode) < 0) return;
-  // Only a search can tell whether the path is still a target. Rules may have changed meanwhile.
+  // Only a new file search can tell whether the path is still a target, as rules may have changed.
   if (turn_.state.is_lingering()) {
     const FileTable* table = turn_.environment.table;
     if (table != nullptr && table->is_awaited(turn_.key.path)) turn_.state.retire();
@@ -159,7 +159,7 @@ std::optional<FoundFile> PathFollower::reopen_last() const {
   return FoundFile{turn_.key.path, std::move(same), *info};
 }
 
-// Converts another program's position into a mark, and returns whether there was one.
+// Imports another program's read position, and returns whether there was one.
 bool PathFollower::take_inherited(const std::optional<FoundFile>& found) {
   return !files_.has_finished_files() &&
          mark_inherited_position(turn_, found ? &*found : nullptr, folder_) && files_.load();
@@ -167,7 +167,7 @@ bool PathFollower::take_inherited(const std::optional<FoundFile>& found) {
 
 void PathFollower::begin_first(FoundFile found) {
   auto taking = turn_.environment.open_files.lock_taking(turn_.settings->read.compression);
-  // The lines that come while the target waits for another one aren't old.
+  // Keep the size first seen, so lines written while waiting for another target aren't skipped.
   if (first_seen_.inode != found.info.inode) first_seen_ = found.info;
   if (is_taken_over(found)) return;
   auto start = find_start_position(turn_, found);
@@ -178,7 +178,7 @@ void PathFollower::begin_first(FoundFile found) {
   // Files that were rotated before now are ignored. The time comes from the folder, because file
   // times use its clock.
   int64_t begun = std::max(folder_.changed_ns().value_or(0), found.info.born_ns);
-  if (begun < folder_.now_ns()) ++begun;  // A past timestamp can't be that of a new file.
+  if (begun < folder_.now_ns()) ++begun;  // New files will have a later timestamp.
   const FileInfo log = found.info;
   if (!files_.add(std::move(found), start->offset, begun)) return;
   if (start->skipped_bytes > 0 && !is_archive(files_.last().descriptor())) {
@@ -189,9 +189,9 @@ void PathFollower::begin_first(FoundFile found) {
   if (turn_.is_compressed()) return;
   if (start->is_new) {
     const int64_t since = turn_.marks().new_since_ns() + 1;
-    // The oldest recently rotated file may have been created long before.
+    // The oldest of the recently rotated files may have been created long before `since`.
     int64_t born = since;
-    // If the target is older than the log, it was created for the file before that log.
+    // A target that is older than the current log was created for the previous, rotated file.
     const bool is_wanted = !turn_.settings->tail_from_end && log.born_ns > created_ns_;
     for (const FoundFile& file : folder_.find_between(0, since)) {
       if (!is_clearly_rotated(name_in(file.path), folder_)) continue;
@@ -200,7 +200,7 @@ void PathFollower::begin_first(FoundFile found) {
     // If this search is cut short, the next one starts from the same time.
     files_.last().mark().set_begun_ns(born);
     add_unseen({born, born, files_.last().modified_ns(), since});
-    // A rotation meanwhile has left files to the next search.
+    // If the log was rotated meanwhile, the next search has to find the files that this one missed.
     if (!turn_.state.is_at_path(files_.last().open_inode())) begun = born;
     if (files_.size() == 1 && !turn_.is_hindered) files_.last().mark().set_begun_ns(begun);
   }
@@ -210,7 +210,7 @@ void PathFollower::begin_first(FoundFile found) {
 // Records the content of files rotated before the target began. They must not be read, even if they
 // are compressed later into files with new timestamps.
 void PathFollower::note_left_out(int64_t before_ns) {
-  constexpr size_t noted_max = 8;  // Older files are compressed already, or never will be.
+  constexpr size_t noted_max = 8;  // Older rotated files are compressed already, or never will be.
   if (files_.empty() || turn_.is_hindered) return;
   std::vector<FoundFile> rotated = folder_.find_similar(0, before_ns - 1);
   const ReadHistory history = files_.history();
@@ -272,7 +272,7 @@ bool PathFollower::go_back_to(FoundFile& found) {
   return false;
 }
 
-// Adds the files that have come and gone since the path was found without a file.
+// Adds the files that were created and rotated away since the path was last found missing.
 void PathFollower::add_passed(const FoundFile* at_path) {
   const std::optional<ReadMark> mark = turn_.state.current();
   auto changed = folder_.changed_ns();
@@ -281,7 +281,8 @@ void PathFollower::add_passed(const FoundFile* at_path) {
     return;
   changed = folder_.changed_ns().value_or(*changed);
   const bool is_past = *changed < folder_.now_ns();
-  // Deleted files switch to their copies first, or the search would take a short copy for new text.
+  // Deleted files switch to their rotated copies first, or a short copy would be taken for new
+  // text.
   for (size_t i = 0; i < files_.size(); ++i) {
     LogFile& file = files_[i];
     if (!file.is_open() && !file.is_let_go()) continue;
@@ -362,7 +363,7 @@ void PathFollower::check_content(WaitMode wait_mode) {
 // Handles a file that was truncated, and may have been written to since.
 void PathFollower::begin_content_anew(WaitMode wait_mode) {
   LogFile& last = files_.last();
-  last.doubt();  // The check is repeated unless all of the following succeeds.
+  last.doubt();  // The file is checked again unless all steps below succeed.
   if (!turn_.is_compressed()) last.revoke_check();
   if (!folder_.prepare_search()) return;
   auto found = reopen_last();
@@ -390,10 +391,10 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
     end_without_copy(last, finding);
   files_.add_all(std::move(finding.unread));
   const bool is_begun = files_.add(*std::move(found), 0, finding.begun_ns);
-  // If a kill comes before this step, the mark still leads to the truncated file and to the copy.
+  // After a kill before this line, the stored offset still finds the truncated file and its copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
-  // The search has left out a copy with such a name if it was still open.
+  // Search again: a copy with the now proven name pattern was skipped if it was still open.
   if (is_begun && !folder_.proven_name().empty()) add_unseen();
 }
 
@@ -424,14 +425,14 @@ void PathFollower::rotate(FoundFile found) {
     if (!is_waiting_) go_on_in_successor(std::move(found));
   } else if (finding.kind == Finding::Kind::new_content) {
     if (finding.rest) move_to_copy(last, *std::move(finding.rest));
-    // The file has to be recognised later, whatever happens to it now.
+    // The file's first bytes are recorded, so that it can be recognised after any rotation.
     if (last.is_open()) last.learn_beginning();
     files_.add_all(std::move(finding.unread));
     begin_next(std::move(found), finding.begun_ns);
   }
 }
 
-// Adds the awaited file if it has left the path, because a search may not find it any more.
+// Adds the file that was waiting to be read if it has been moved, since a search may miss it.
 void PathFollower::take_awaited(Inode at_path) {
   std::optional<FoundFile> awaited = std::exchange(awaited_, std::nullopt);
   if (!awaited || awaited->info.inode == at_path || files_.empty()) return;
@@ -463,9 +464,9 @@ void PathFollower::go_on_in_successor(FoundFile found) {
   files_.add(std::move(found), position, born, content);
 }
 
-// Advances the mark's seen time while the last file is intact and under the path. Any file created
-// beside it until now is a copy of it, or was never under the path, such as an old log that was
-// unpacked, restored or edited.
+// Advances the position's "last seen" time while the last file is intact and under the path. Any
+// file created beside it until now is a copy of it, or was never under the path, such as an old log
+// that was unpacked, restored or edited.
 void PathFollower::note_folder() {
   if (files_.empty() || turn_.is_missing || is_waiting_ || turn_.is_hindered ||
       turn_.state.is_retired())

@@ -44,10 +44,10 @@ class PathFollower {
  private:
   // This value of copied_at_ requests a search for copies.
   static constexpr int64_t unsearched = -1;
-  // Pairs the files of an earlier run with the copies in which they were opened.
+  // Pairs each file known from before the restart with the copy that was opened in its place.
   using Copies = std::vector<std::pair<LogFile*, FileInfo>>;
 
-  // These short copies had the log's beginning before it was first read.
+  // Short rotated copies that matched the log's beginning before the log was first read.
   struct EarlyCopies {
     std::string beginning;
     std::vector<FoundFile> copies;
@@ -97,13 +97,13 @@ class PathFollower {
   const int64_t created_ns_ = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   GrowthWatch growth_;
   EarlyCopies early_;
-  FileInfo first_seen_;               // This is the first file as it was when the target found it.
-  std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the last.
-  int64_t folder_changed_ns_ = 0;     // The folder's time at the last find_continuations().
-  int64_t passed_until_ns_ = 0;       // The folder had this time at the last add_passed().
+  FileInfo first_seen_;               // The first file as it was when the target found it.
+  std::optional<FoundFile> awaited_;  // This file may still be growing into a copy of the log.
+  int64_t folder_changed_ns_ = 0;     // The folder's ctime at the last find_continuations().
+  int64_t passed_until_ns_ = 0;       // The folder's change time at the last add_passed().
   std::optional<int64_t> copied_at_;  // Copies are checked again when delivery passes this offset.
-  int64_t compared_at_ = 0;           // The last file had this position at that check.
-  uint64_t deleted_sequence_ = 0;     // count_pruned() has judged the file of this mark.
+  int64_t compared_at_ = 0;           // The last file's read position at the last comparison.
+  uint64_t deleted_sequence_ = 0;     // The last deleted file that count_pruned() has checked.
   bool was_missing_ = false;          // See ReadHistory::was_missing.
   bool is_waiting_ = false;
   bool is_skipped_ = false;

@@ -30,7 +30,7 @@ void PathFollower::add_unseen() {
   folder_.find_paths();
   const Window window = window_after(files_.last().known(), files_.last().modified_ns(), folder_);
   if (!may_have_open_copy(files_, window, folder_)) return add_unseen(window);
-  // Reading is held back, because the first read would end the searches for copies.
+  // Reading is delayed, because the first read would end the search for copies of the file.
   files_.last().revoke_check();
   files_.last().doubt();
 }
@@ -55,7 +55,7 @@ void PathFollower::find_continuations() {
   }
 }
 
-// Data without a copy is lost, but there may be copies of later data.
+// Handles a truncation without a copy. The unread data is lost, but later data may have copies.
 void PathFollower::end_without_copy(LogFile& truncated, const Finding& finding) {
   if (truncated.unread_before() > 0) {
     files_.count_lost(truncated, truncated.unread_before(),
@@ -77,7 +77,7 @@ void PathFollower::mark_copies_as_read(const LogFile& file, int64_t before_ns) {
     files_.mark_as_read(copy);
 }
 
-// Marks copies that the log has outgrown, as they can't be compared with it after a truncation.
+// Records copies that are now shorter than the log, as a truncation would prevent comparing them.
 void PathFollower::note_outgrown_copies() {
   if (!copied_at_ || files_.empty()) return;
   const LogFile& last = files_.last();
@@ -95,8 +95,8 @@ void PathFollower::note_outgrown_copies() {
     const bool may_grow =
         copy.info.changed_ns + 10 * second_ns > folder_.now_ns() || folder_.is_being_written(copy);
     if (may_grow || size >= last.committed()) copied_at_ = last.committed();
-    // A copy that has to prove its name can't wait for the delivery, as the truncation may follow
-    // at once.
+    // A copy whose name isn't clearly a rotated one can't wait for the acknowledgement, as the
+    // truncation may follow at once.
     const bool is_rotated = is_clearly_rotated(name_in(copy.path), folder_);
     if (size >= (is_rotated ? last.committed() : last.position()) || !ends_line_at(copy, size))
       continue;
@@ -126,7 +126,7 @@ void PathFollower::find_early_copies() {
     if (size < std::ssize(early_.beginning) && is_beginning_of(copy, Bytes(early_.beginning)))
       early_.copies.push_back(std::move(copy));
   }
-  // After a rotation, such a file may be the next one, which only has its header yet.
+  // After a rotation, a seeming copy may really be the next log file, with only its header so far.
   if (early_.copies.empty() || !turn_.state.is_at_path(last.open_inode())) early_ = {};
 }
 

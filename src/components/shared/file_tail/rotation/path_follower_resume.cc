@@ -43,12 +43,12 @@ void PathFollower::resume(std::optional<FoundFile> found) {
       copies.emplace_back(&last, info);
   }
   if (turn_.is_hindered) return;
-  // Marks switch to the copies last, once the new content of the originals has its own marks. After
-  // an earlier kill, the marks still lead to the originals, and from them to the copies.
+  // Saved read positions switch to the copies last, once the originals' new content has its own. If
+  // the program is killed earlier, they still lead to the originals, and from there to the copies.
   for (const auto& [file, copy] : copies) {
     ReadMark mark = file->mark();
     if (mark.inode() == copy.inode && !is_other_file(copy, mark.identity())) continue;
-    // The mark gets the copy's inode, so its start time must not precede the copy's birth.
+    // The read record takes the copy's inode, so its start must not precede the copy's birth time.
     mark.set_begun_ns(std::max(mark.begun_ns(), copy.born_ns));
     files_.set_inode(*file, copy);
   }
@@ -84,7 +84,7 @@ void PathFollower::give_up(LogFile& file, std::string_view why) {
 bool PathFollower::resume_in(LogFile& file, FoundFile found, Copies& copies) {
   const FileInfo info = found.info;
   if (!files_.open(file, std::move(found))) return false;
-  file.learn_beginning();  // The file may be compressed before it is read.
+  file.learn_beginning();  // It may get compressed before it is read.
   copies.emplace_back(&file, info);
   return true;
 }

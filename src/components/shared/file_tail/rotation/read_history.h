@@ -21,7 +21,7 @@ struct KnownFile {
   int64_t first_read_ns = 0;    // 0 means that an earlier run began reading the file.
   bool has_ended = false;
   bool is_handed_over = false;
-  bool is_unpacked = false;  // Set for an unnamed file with the text of an archive.
+  bool is_unpacked = false;  // Set for a temporary file with an archive's decompressed text.
   // The following fields describe the file as last seen open, perhaps in a copy without a mark.
   Inode open_inode = {};
   int64_t size = 0;
@@ -30,7 +30,8 @@ struct KnownFile {
 
   // Returns the earliest time at which the file's content can have been written.
   int64_t begun_ns() const { return identity.born_max_ns; }
-  // Files that were created before this time can't follow this one. Some marks have no seen time.
+  // Returns the time before which no successor of this file can have been created. Some saved
+  // positions lack the time when the file was last seen.
   int64_t searched_until_ns() const { return seen_ns != 0 ? seen_ns : begun_ns(); }
   // Returns the earliest timestamp that a copy may have. logrotate gives an archive the mtime from
   // before the rotation, although lines may have been added since.
@@ -54,8 +55,8 @@ struct ReadHistory {
   std::vector<KnownFile> files;  // The last file is under the path, or was there last.
   std::vector<Identity> finished = {};
   bool is_compressed = false;
-  bool was_missing = false;  // The path has had no file since the last one was there.
-  int64_t modified_ns = 0;   // No file but the last is known to have changed after this time.
+  bool was_missing = false;  // The path has had no file since its last file left.
+  int64_t modified_ns = 0;   // Only the last file is known to have changed after this time.
   // After a restart, text written from this time on is in none of the known files.
   int64_t new_from_ns = no_time_limit;
 

@@ -18,8 +18,8 @@ namespace {
 
 // The first record of the file has this magic number.
 constexpr uint64_t magic = 0x31736b72616d6c61;  // The bytes of the text "almarks1".
-// A log's location is stored in a record that looks free. `device` holds the path key, and
-// `inode` the location's hash. `offset` has this value and the labels of the path's target, mixed.
+// A log's location is stored in a record that looks free. `device` holds the path key, `inode` the
+// location's hash, and `offset` this magic number mixed with the target's labels.
 constexpr uint64_t place_magic = 0x316563616c706c61;  // The bytes of the text "alplace1".
 
 uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size()); }
@@ -184,7 +184,7 @@ Result<> ReadMarks::copy(ReadMarks& other, const std::vector<ReadMark>& marks,
   return {};
 }
 
-// At the first start, the time since another program's last save counts like a stop of this one.
+// At the first start, the time since another program last saved its positions counts as downtime.
 void ReadMarks::note_positions_time(int64_t time) {
   if (is_unchanged_) return;
   ReadMark::store(header().modified_ns, ReadMark::as_bits(time));
@@ -273,8 +273,8 @@ Result<> ReadMarks::keep_file() {
   const auto size = static_cast<off_t>(blocks_.size() * block_size);
   if (::posix_fallocate(fresh.get(), 0, size) != 0)
     return fail("no room for read marks", ErrorKind::full);
-  // The new file is mapped at the old addresses, so that marks stay valid. A concurrent store into
-  // a mark may be lost, and the next update repeats it.
+  // The new file is mapped at the old addresses, so that ReadMark handles stay valid. A concurrent
+  // write to a record may be lost, and the next update repeats it.
   for (size_t i = 0; i < blocks_.size(); ++i) {
     const auto begin = static_cast<off_t>(i * block_size);
     if (::pwrite(fresh.get(), blocks_[i], block_size, begin) != ssize_t{block_size})
@@ -321,7 +321,7 @@ Result<ReadMark> ReadMarks::add_record(ReadMark::Record fresh) {
   ReadMark::Record* record = free_.back();
   free_.pop_back();
   fresh.sequence = 0;
-  // Another target may still be looking at the mark that had this record.
+  // Another target may still be reading this reused record, so each word is stored atomically.
   const auto words = std::bit_cast<std::array<uint64_t, sizeof fresh / sizeof(uint64_t)>>(fresh);
   for (size_t i = 0; i < words.size(); ++i)
     ReadMark::store(reinterpret_cast<uint64_t*>(record)[i], words[i]);
@@ -393,7 +393,7 @@ std::vector<ReadMark> ReadMarks::find_inode(Inode inode, std::optional<std::stri
 
 std::vector<ReadMark> ReadMarks::find_beginning(std::string_view beginning) {
   std::vector<ReadMark> found;
-  std::vector<Head> heads(Head::size_max + 1);  // Each size is hashed once.
+  std::vector<Head> heads(Head::size_max + 1);  // Caches the hash for each prefix length.
   const MutexLock lock(mutex_);
   for (const auto& [path, record] : by_path_) {
     const Head head = ReadMark(record).head();

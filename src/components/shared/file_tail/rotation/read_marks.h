@@ -29,7 +29,7 @@ class ReadMarks;
 // into the mapped file.
 class ReadMark {
  public:
-  // This position means that positions.yml has no entry.
+  // This value means that positions.yml has no entry for the file.
   static constexpr int64_t unpublished = -1;
 
   uint64_t sequence() const { return load(record_->sequence); }
@@ -98,15 +98,15 @@ class ReadMark {
     return published() == position || publishing() == position;
   }
 
-  // Returns when another component resumed from this mark, or 0. The time is stored as a negative
-  // position, which earlier releases ignore.
+  // Returns when another component took over this read offset, or 0. The time is stored as a
+  // negative position, which earlier releases ignore.
   int64_t handed_on_ns() const { return publishing() < unpublished ? ~publishing() : 0; }
   void set_handed_on_ns(int64_t time) { set_publishing(~time); }
 
  private:
   friend class ReadMarks;
   struct Record {
-    uint64_t sequence;  // The number rises with each file; 0 marks a free record.
+    uint64_t sequence;  // Rises with each new file; 0 marks a free record.
     uint64_t path;      // The path and the labels are stored as hashes.
     uint64_t labels;
     uint64_t device;
@@ -173,7 +173,7 @@ class ReadMarks {
   // Gives the mark to another path or other labels.
   void move(ReadMark mark, const PositionKey& key);
   void set_inode(ReadMark mark, const FileInfo& info);
-  // Makes the mark the last one of its target.
+  // Makes this file's offset record the newest one of its target.
   void set_newest(ReadMark mark);
   // Checks whether a few marks can be added; otherwise, the disk is full.
   Result<> make_room();
@@ -183,26 +183,26 @@ class ReadMarks {
   // Takes over the marks of another file. They replace those of the same paths.
   Result<> absorb(ReadMarks& other);
 
-  // Replaces the marks of a target by copies of another component's. They count as handed on until
-  // the caller publishes them, so that a copy which a kill has cut short is made again.
+  // Replaces a target's read offsets with copies from another component. They count as handed over
+  // until the caller publishes them, so a copy that a kill interrupted is made again.
   Result<> copy(ReadMarks& other, const std::vector<ReadMark>& marks, const PositionKey& key);
   // In its first run, a component inherits the times that decide which files are new from `other`.
   void succeed(ReadMarks& other);
-  // Moves the first start back to that of a component which this one may have replaced.
+  // Backdates this component's first start to that of a component which it may have replaced.
   void begin_with(int64_t first_run_ns, int64_t ended_ns);
   int64_t first_run_ns() const { return first_run_ns_; }
   // Tells whether this process or another one has the file open. Blocks.
   static bool is_in_use(const std::string& path);
-  // Returns the key of the path and the number of the inode of each mark, and all places.
+  // Returns each ReadMark's path hash and inode number, and all stored file locations.
   std::vector<uint64_t> keys();
   static uint64_t key_of(std::string_view path);
 
-  // Stores the location of a path's file (see place_of()) until the path's last mark is freed.
+  // Stores the location of a path's file (see place_of()) while the path has any read offset.
   void set_place(std::string_view path, uint64_t place);
   // Returns the stored location of a path, or 0 if it is unknown.
   uint64_t place(uint64_t path_key);
-  // The location's record also says which target follows the path, so that the next run can tell
-  // it from targets that were removed long ago.
+  // Stores which target follows a path, so that after a restart it can be told from targets that
+  // were removed long ago.
   void set_followed(const PositionKey& key, bool is_followed);
   bool is_followed(const PositionKey& key);
   std::vector<uint64_t> path_keys_at(uint64_t place);
@@ -218,13 +218,13 @@ class ReadMarks {
   // Returns how much of an unfinished file was read but not delivered.
   int64_t undelivered_bytes(ReadMark mark);
 
-  // The description of a small file's text is stored beside its mark, as far as there is room.
+  // Stores a fingerprint of a small file's whole content beside its position, if there is room.
   void set_whole_text(ReadMark mark, WholeText text);
   WholeText whole_text(ReadMark mark);
 
   // The marks of a target, older ones first.
   std::vector<ReadMark> find(const PositionKey& key);
-  // Returns the marks of a path with any labels.
+  // Returns the stored read records of a path, under any label set.
   std::vector<ReadMark> find_path(std::string_view path) { return find_key(key_of(path)); }
   std::vector<ReadMark> find_key(uint64_t path_key);
   // Returns the marks of a file under any path, with these labels or with any.
@@ -252,7 +252,7 @@ class ReadMarks {
   bool agree(ReadMark mark, int64_t position) const {
     return is_unchanged_ || mark.agrees_with(position);
   }
-  // Tells whether neither another program nor a loss of power has left the marks behind.
+  // Tells whether the exact offsets are current: no other program or power loss has outdated them.
   bool are_ahead_of_positions() const { return is_unchanged_ && !may_have_lost_power_; }
 
   NewLogs& new_logs() { return new_logs_; }
@@ -285,9 +285,9 @@ class ReadMarks {
   bool may_have_lost_power_ = false;
   int64_t opened_ns_ = 0;
   std::atomic<bool> has_past_ = true;   // The component has run before, or has a predecessor.
-  ReadMark::Record* header_ = nullptr;  // The first record, which stays where it is mapped.
+  ReadMark::Record* header_ = nullptr;  // The file's first record; its address is stable.
   std::atomic<int64_t> first_run_ns_ = 0;
-  std::atomic<int64_t> last_run_ns_ = 0;  // The run before this one ended at about this time.
+  std::atomic<int64_t> last_run_ns_ = 0;  // About when the previous process ended.
   std::atomic<int64_t> unwatched_since_ns_ = 0;
   Mutex mutex_;
   std::vector<Block> blocks_ GUARDED_BY(mutex_);
@@ -299,7 +299,7 @@ class ReadMarks {
   std::unordered_map<uint64_t, ReadMark::Record*> places_ GUARDED_BY(mutex_);
   Index by_place_ GUARDED_BY(mutex_);
   std::unordered_map<ReadMark::Record*, ReadMark::Record*> whole_texts_ GUARDED_BY(mutex_);
-  // The records of the delivered ranges of each mark, by their beginnings.
+  // For each file's offset record, its delivered byte ranges, keyed by their start.
   std::unordered_map<ReadMark::Record*, std::map<int64_t, ReadMark::Record*>> delivered_
       GUARDED_BY(mutex_);
 };

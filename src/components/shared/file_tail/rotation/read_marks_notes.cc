@@ -1,4 +1,4 @@
-// This part of ReadMarks stores notes that don't fit into a mark: delivered ranges and whole texts.
+// This part of ReadMarks stores extras of a read position: delivered ranges and whole texts.
 #include <algorithm>
 
 #include "components/shared/file_tail/rotation/read_marks.h"
@@ -10,7 +10,7 @@ namespace {
 // treat it as free. It spans `offset` to `print_end`. `labels` holds the sequence of its mark, and
 // `device` the path key of its mark.
 constexpr uint64_t range_magic = 0x3165676e61726c61;  // The bytes of the text "alrange1".
-// A WholeText is stored in the same way, with its bits in `head`.
+// A content fingerprint (WholeText) is stored like a range, with its bits in `head`.
 constexpr uint64_t whole_magic = 0x31656c6f68776c61;  // The bytes of the text "alwhole1".
 
 }  // namespace
@@ -32,7 +32,7 @@ void ReadMarks::load_notes(bool is_valid) {
   });
 }
 
-// Returns null if there is no room. The note counts once the caller has stored its magic number.
+// Takes a record for extra data, or null if out of space. It is valid once its magic number is set.
 ReadMark::Record* ReadMarks::add_note(ReadMark mark) {
   if (free_.empty() && !add_free_block()) return nullptr;
   ReadMark::Record* note = free_.back();
@@ -46,7 +46,7 @@ void ReadMarks::set_whole_text(ReadMark mark, WholeText text) {
   const MutexLock lock(mutex_);
   if (text.bits == 0) return free_whole_text(mark);
   const auto found = whole_texts_.find(mark.record_);
-  // The last free records are reserved for new marks, in case the disk is full.
+  // The last free records are reserved for new read positions, in case the disk is full.
   constexpr size_t reserve = 64;
   if (found == whole_texts_.end() && free_.size() <= reserve && !add_free_block()) return;
   ReadMark::Record* note = found != whole_texts_.end() ? found->second : add_note(mark);

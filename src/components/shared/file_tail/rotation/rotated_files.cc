@@ -76,10 +76,10 @@ std::string_view common_prefix(std::string_view name) {
   return dot == 0 ? name : name.substr(0, dot);
 }
 
-// Returns what stands before and behind the log's name within another name, if it has a number.
+// Returns the prefix and suffix that another file name adds to the log's, if they have a number.
 std::optional<std::pair<std::string_view, std::string_view>> additions_to(std::string_view original,
                                                                           std::string_view name) {
-  // Editors number their backups too.
+  // A name ending in "~" is an editor's backup, which may have a number too.
   if (original.empty() || name.ends_with('~')) return std::nullopt;
   // The number in app.log.1 isn't an extension, so app.log.2 isn't a rotated file of it.
   const std::string_view stem = common_prefix(original);
@@ -220,7 +220,7 @@ bool is_clearly_rotated_name(std::string_view original, std::string_view name,
   std::string_view mark = name.substr(is_behind ? original.size() : original.rfind('.'));
   const char separator = mark.front();
   mark.remove_prefix(1);
-  // The word may be the reason of the rotation, or the name of another log.
+  // A word after the date is either the rotation's reason or the name of another log.
   const std::string_view word = word_behind_date(mark.substr(0, name.size() - original.size() - 1));
   if (!word.empty()) return word == "size" || word == "time";
   if (is_behind && !is_rotation_mark(mark)) return false;
@@ -243,7 +243,7 @@ bool is_similar_name(std::string_view original, std::string_view name) {
   if (!before.empty())
     return !is_digit(original.front()) && is_digit(before.front()) && is_rotation_mark(before) &&
            name.ends_with(original);
-  // A word behind the stem makes the name of another log, as in app-error.log.1.
+  // A word after the base name means a different log, as in app-error.log.1.
   if (is_separator(behind.front())) behind.remove_prefix(1);
   return name.starts_with(original) || is_digit(behind.front());
 }

@@ -21,7 +21,7 @@ struct RotationContext {
   // The list has the log's path, its target if it is a link, and its name in each folder that has
   // rotated files.
   std::vector<std::string> paths;
-  std::string proven_name = {};  // The log's own text has turned up under this name.
+  std::string proven_name = {};  // A name under which the log's content was found.
   bool takes_similar_names = false;
 
   RotationContext with_similar_names() const { return {directories, paths, proven_name, true}; }
@@ -38,7 +38,7 @@ struct FoundFile {
   FileInfo info;
   // The content of a file that exists only in memory, in place of `file`. Its folder owns it.
   std::optional<std::string_view> text = std::nullopt;
-  // This replaces `file` for the content of an archive. Its ArchiveReader owns the source.
+  // For an archive, the content is read from here instead of `file`. Its ArchiveReader owns it.
   ByteSource* packed = nullptr;
   int64_t kept_time_ns = 0;  // The original's mtime if the archive has kept it, or else 0.
 
@@ -65,19 +65,19 @@ bool has_form_of(std::string_view original, std::string_view proven, std::string
 // Tells whether a number has been added to the log's name in any way: app.log00001, app.log.1.old,
 // 20240131-app.log, app.20240131. Such a file is worth a look at its content.
 bool is_similar_name(std::string_view original, std::string_view name);
-// A counter is the only number that has been added to the log's name, and has at most three digits.
+// A rotation counter: the only number added to a log's name, with at most three digits.
 struct Counter {
   int value = 0;
   size_t digits = 0;
 };
 std::optional<Counter> counter_in(std::string_view original, std::string_view name);
-// Tells whether two names differ only as those of one rotation do: in their digits.
+// Tells whether two file names follow the same rotation scheme: only their digits differ.
 bool have_same_scheme(std::string_view left, std::string_view right);
 // Tells whether the text begins with a date, or with a time in seconds since 1970.
 bool begins_with_date(std::string_view text);
 // Returns the names that a file may have had before its rotation.
 std::vector<std::string> original_names(std::string_view rotated);
-// Returns original_names(), and then the parts of the name to which it is similar, longest first.
+// Returns original_names(), then the parts of the name that it may derive from, longest first.
 std::vector<std::string> possible_original_names(std::string_view rotated);
 
 // Finds the file with this identity under any name.
@@ -112,8 +112,8 @@ bool is_same_file(const FoundFile& found, const Identity& identity);
 struct CopyWanted {
   int64_t size_min = 0;
   Inode except = {};  // The inode of the original, which is excluded.
-  // If there are several, the oldest one since this time is returned, because the others contain
-  // later data. Without a time, the newest one is returned.
+  // Of several copies, the oldest one since this time is chosen, because the others contain later
+  // data. Without a time, the newest copy is chosen.
   int64_t since_ns = std::numeric_limits<int64_t>::max();
 };
 

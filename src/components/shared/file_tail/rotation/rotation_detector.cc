@@ -17,7 +17,7 @@ bool is_rotated_away(const KnownFile& file, Folder& folder) {
   const auto there = folder.find_renamed(file.identity);
   if (!there) return folder.find_archive_of(file).has_value();
   const std::string name = there->path.substr(there->path.rfind('/') + 1);
-  // A backup may have any name, so a proven name form only counts if just a header was read.
+  // A backup may have any name, so a known rotation pattern only counts if just a header was read.
   if (file.position < header_bytes_max && has_proven_form(name, folder)) return true;
   std::vector<std::string> originals = folder.own_names();
   for (const std::string& own : folder.own_names())
@@ -94,7 +94,7 @@ std::optional<FoundFile> find_rest(const ReadHistory& history, const KnownFile& 
   ReadHistory others = history;
   others.files.erase(others.files.begin() + (&file - history.files.data()));
   const auto is_it = [&](const FoundFile& found) {
-    // Earlier files may have had the same text, but not at the same time.
+    // Earlier files may have had the same content, but not the same modification time.
     const bool has_its_time = found.kept_time_ns > history.modified_ns + file_time_grain_ns &&
                               found.kept_time_ns / 1000 == file.modified_ns / 1000 &&
                               found.info.size == file.position;
@@ -219,12 +219,12 @@ Finding after_restart(ReadHistory history, const FoundFile* at_path,
   Window window = is_truncated ? window_after_truncation(last, at_path->info, no_time_limit, folder)
                                : window_after(last, born, folder);
   Finding finding{.kind = Kind::new_content, .copies_read_until_ns = window.after_ns};
-  // Copies that had been made when the file was last seen have been read with it.
+  // Copies made before the log was last seen contain only lines that were already read.
   if (is_truncated) window.begun_ns = ++window.after_ns;
   const int64_t seen = window.after_ns;
   std::optional<FoundFile>& rest = finding.rest;
   if (!is_begun_alike || !is_truncated) rest = folder.find_renamed(last.identity);
-  // The log itself is found if it has just got its header again.
+  // The search finds the log itself if its header was just rewritten after the truncation.
   if (rest && is_truncated && rest->info.modified_ns != at_path->info.modified_ns) rest.reset();
   if (!rest && !last.is_untouched()) {
     // The file may have been truncated, written to and then moved away, so it is older than its
@@ -258,9 +258,9 @@ std::optional<FoundFile> find_rotated_file(const ReadHistory& history, const Kno
                                            std::vector<FoundFile>& rewritten, Folder& folder) {
   auto there = folder.find_renamed(file.identity);
   if (file.is_untouched()) return there;
-  // After a kill, the file found may be the successor, which has its own mark and the same header.
+  // After a kill, the file found may be the log's next file: same header, but its own read state.
   if (there && !history.last().is(*there)) return there;
-  // If it was truncated since, the rest is in a copy.
+  // If the file was truncated meanwhile, its unread rest is in a copy.
   add_rewritten(history, file, rewritten, folder);
   return find_rest(history, file, {.since_ns = file.first_change_ns()}, folder);
 }
@@ -276,7 +276,7 @@ std::optional<FoundFile> find_continuation(const ReadHistory& history, const Kno
             begin_alike(*file.bytes, copy.bytes(), size_of_text(*file.bytes, file.size)));
   };
   auto plain = folder.find_copy({.size_min = file.position, .except = at_path}, is_its_copy);
-  // A mirrored file's mtime precedes its birth, and the original's archive may have more lines.
+  // A mirrored file's mtime precedes its creation, and the original's archive may have more lines.
   const bool is_mirrored = file.modified_ns != 0 && file.modified_ns < file.identity.born_ns;
   if (plain || !is_mirrored || file.is_unpacked || !file.is_distinctive()) return plain;
   return folder.unpack_rest(file, [&](const FoundFile& text) {
@@ -316,7 +316,8 @@ bool has_begun_alike(const ReadHistory& history, const FoundFile& at_path, Folde
   };
   if (find_rest(history, last, {.except = at_path.info.inode}, folder, goes_on_differently))
     return true;
-  // Under an unproven name, such a file may as well be the log of a worker with the same banner.
+  // Unless its name is known to be a rotated one, the file may be a worker's log with the same
+  // header.
   const auto doubtful_part = [&](const FoundFile& other) -> std::optional<int64_t> {
     const bool is_left = last.is_content_of(other) && other.text_size() > last.position &&
                          !is_beginning_of(other, at_path.bytes()) && !history.knows(other) &&

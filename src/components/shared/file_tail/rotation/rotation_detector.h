@@ -22,10 +22,10 @@ struct Finding {
   Kind kind = Kind::unknown;
 
   // For new content, the following three fields list the files to read, in order.
-  std::optional<FoundFile> rest = std::nullopt;  // This file has the rest of the last file.
+  std::optional<FoundFile> rest = std::nullopt;  // This file has the unread rest of the last one.
   std::vector<FoundFile> rewritten = {};         // These files have lost the content that was read.
   std::vector<Unread> unread = {};
-  // These times are for the mark of the new content.
+  // These times go into the stored read position of the new content.
   int64_t begun_ns = 0;
   std::optional<int64_t> seen_ns = std::nullopt;
   // If `rest` is empty, copies made until this time only have data that was read already.

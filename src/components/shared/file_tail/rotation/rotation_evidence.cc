@@ -20,7 +20,7 @@ bool is_followed_at_once(const FileInfo& file, int64_t log_born_ns, Folder& fold
                              [&](const FoundFile& next) { return next.info.inode != file.inode; });
 }
 
-// Rotation programs give these names to single files, whatever they call the others.
+// Rotation tools use these suffixes for single files, whatever their usual naming scheme is.
 bool is_outside_of_scheme(std::string_view name) {
   return name.ends_with(".backup") || name.ends_with(".tmp");
 }
@@ -39,7 +39,7 @@ std::optional<Counter> counter_of(std::string_view name, const Folder& folder) {
   return std::nullopt;
 }
 
-// Returns the counter of a file that may have been created under its name.
+// Returns the number in a file's name, if the file may have been created rather than renamed to it.
 std::optional<Counter> unproven_counter(const FoundFile& file, const Folder& folder) {
   if (compression_by_name(file.path) == Compression::none && shows_rename(file.info))
     return std::nullopt;
@@ -47,7 +47,7 @@ std::optional<Counter> unproven_counter(const FoundFile& file, const Folder& fol
   return counter && counter->value > counter_step_max ? counter : std::nullopt;
 }
 
-// Returns the highest number that a rotation can have given, if it has counted on from `reached`.
+// Returns the highest file number that rotation can have produced by counting on from `reached`.
 int counted_up_to(int reached, std::vector<Counter> counters) {
   std::ranges::sort(counters, {}, &Counter::value);
   for (const Counter& each : counters)
@@ -109,17 +109,17 @@ bool RotationEvidence::admits(const FoundFile& file) {
 
 bool RotationEvidence::leaves_open(const FoundFile& file) {
   const bool is_packed = file.packed != nullptr;
-  // A proven form may have parts that aren't numbers, such as the name of a month.
+  // A naming scheme proven for this log may have parts that aren't numbers, such as a month's name.
   if (place() && is_clearly_rotated(place()->name, folder_) &&
       !(has_proven_form(place()->name, folder_) && (is_packed || shows_rename(file.info))))
     return false;
   return is_packed || (!is_alive(file) && !has_existed_beside(file, false));
 }
 
-// Tells whether the file existed beside the last file, so that it can't have been under the path:
-// it hasn't changed since that one left. Late writes also change the last file's ctime, but only
-// programs like logrotate allow them. An unread last file proves nothing, since it may have been
-// copied and truncated before it left.
+// Tells whether the file existed alongside the last read file, so it can't have been at the log's
+// path: it is unchanged since that file was renamed away. Late writes also change the last file's
+// ctime, but only programs like logrotate allow them. An unread last file proves nothing, as it may
+// have been copied and truncated before the rename.
 bool RotationEvidence::has_existed_beside(const FoundFile& file, bool has_clear_name) {
   const std::optional<Place>& last = place();
   const bool shows_departure =
@@ -130,8 +130,8 @@ bool RotationEvidence::has_existed_beside(const FoundFile& file, bool has_clear_
              std::min(last->renamed->changed_ns, before_ns_);
 }
 
-// A file that is younger than the one under the path can only be its copy, and nobody keeps a copy
-// open. logrotate closes it a moment after the truncation.
+// A file newer than the one at the log's path could only be its copy, and copies don't stay open:
+// logrotate closes one a moment after the truncation.
 bool RotationEvidence::is_written_beside(const FoundFile& file) {
   if (!file.info.is_birth_known || file.info.born_ns <= last_.identity.born_ns ||
       !last_.is_untouched() || folder_.now_ns() - file.info.born_ns < second_ns ||
@@ -141,9 +141,9 @@ bool RotationEvidence::is_written_beside(const FoundFile& file) {
   return log && std::ranges::count(folder_.own_names(), name_in(log->path)) > 0;
 }
 
-// Tells whether a file such as app.log.42 may as well be another log, and reports it then. If no
-// rotation has counted up to its number, that can only be an hour or a day. No later rotation
-// renames such files, so the last file's ctime says when the next one can have begun.
+// Tells whether a file such as app.log.42 may be another log, and if so reports it. Unless
+// rotations have counted up to its number, the number can only be an hour or a day. Such files
+// aren't renamed again, so the last file's ctime is the earliest start of the next one.
 bool RotationEvidence::is_stray(const FoundFile& file) {
   const auto own = unproven_counter(file, folder_);
   if (!own) return false;
@@ -164,8 +164,9 @@ bool RotationEvidence::is_stray(const FoundFile& file) {
   return true;
 }
 
-// Tells whether the name is the first of a numbered series along which the last file has moved. The
-// rotation gives that name to the log, so it is no worker's log, whoever still writes to it.
+// Tells whether the name is the first of the numbered names through which the last file was
+// rotated. It is then a rotated name, not another worker's log, even if a process still writes to
+// it.
 bool RotationEvidence::has_pushed_last(std::string_view name) {
   const auto own = counter_of(name, folder_);
   const auto last = place() ? counter_of(place()->name, folder_) : std::nullopt;
@@ -179,18 +180,18 @@ bool RotationEvidence::is_alive(const FoundFile& file) {
 
 bool RotationEvidence::has_scheme(std::string_view name) {
   if (place() && have_same_scheme(name, place()->name)) return true;
-  // The proven name form takes precedence over a file that only begins with the same header.
+  // A naming scheme proven by rotations counts more than a file that merely has the same header.
   return !(place() && place()->renamed) && has_proven_form(name, folder_);
 }
 
-// Programs also give names such as app-2024-01-31.log to daily logs of their own. If the last file
-// has been deleted without a copy, only the start of the next log can show that such a file was
-// rotated. Counts the file if nothing does.
+// Programs also give names such as app-2024-01-31.log to daily logs of their own. If the last read
+// file was deleted without a copy, only the start of the next log can prove that such a file is a
+// rotated one. The file is counted if nothing proves it.
 bool RotationEvidence::lacks_rotation(const FoundFile& file) {
   Identity inode = last_.identity;
   inode.head = {};
   if (folder_.find_renamed(inode)) return false;
-  // An empty file leaves no trace in its archive.
+  // The archive of an empty file has no content by which it could be recognised.
   if (file.packed == nullptr ? is_followed_at_once(file.info, before_ns_, folder_)
                              : last_.is_untouched() || folder_.has_archives(before_ns_ - second_ns))
     return false;
@@ -210,7 +211,8 @@ bool RotationEvidence::was_under_path(const FoundFile& file) {
   const bool is_form_known = last || !folder_.proven_name().empty();
   if (!is_clear && is_live) {
     if (has_pushed_last(name)) return true;
-    // A writer that notices the rotation late leaves the same traces as a worker that has ended.
+    // A program that keeps writing to a rotated log looks the same as another worker that has
+    // ended.
     if (last && has_scheme(name) && !folder_.is_being_written(file)) folder_.count_doubtful(file);
     return false;
   }
@@ -235,7 +237,8 @@ bool RotationEvidence::admits_archive(const FoundFile& archive) {
     if (!place()) return !lacks_rotation(archive);
     folder_.note_other_log(archive);
   }
-  // If the last file isn't found, a small counter suffices, since live logs aren't compressed.
+  // If the last read file isn't found, a small number in the archive's name is enough evidence of
+  // rotation, since live logs aren't compressed.
   if (!place() && folder_.proven_name().empty() && has_small_counter(name, folder_))
     return !is_stray(archive);
   folder_.report_neighbour(archive);

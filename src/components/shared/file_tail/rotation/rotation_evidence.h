@@ -18,34 +18,36 @@ bool was_log_at(int64_t time_ns, const FileInfo& rotated, const FileInfo& log, b
 
 // Applies is_clearly_rotated_name() to the names of the target.
 bool is_clearly_rotated(std::string_view name, const Folder& folder);
-// Applies has_form_of() to the names of the target.
+// Tells whether `name` follows a rotation scheme that is proven for the target; see has_form_of().
 bool has_proven_form(std::string_view name, const Folder& folder);
 // Tells whether the name begins with that of the log, as app.log.1 does, and app-1.log doesn't.
 bool has_whole_name(std::string_view name, const Folder& folder);
-// Tells whether a rotated name has at most two digits, unlike one with a port.
+// Tells whether the number in a rotated file's name has at most two digits, unlike a port number.
 bool has_small_counter(std::string_view name, const Folder& folder);
 // Tells whether a file shows no rename, and no rotation has counted up to its number.
 bool is_beyond_count(const FoundFile& file, Folder& folder);
-// Tells whether is_beyond_count() holds, and no other rotated file has a similar number.
+// Tells whether is_beyond_count() holds for the file, and no other rotated file has a similar
+// number.
 bool has_lone_counter(const FoundFile& file, Folder& folder);
 
 class RotationEvidence {
  public:
-  // `last` and `folder` must outlive this object. The path's current content began by `before_ns`.
+  // `last` and `folder` must outlive this object. The text now at the path began by `before_ns`.
   RotationEvidence(const KnownFile& last, int64_t before_ns, Folder& folder)
       : last_(last), before_ns_(before_ns), folder_(folder) {}
 
   // These functions tell whether a file was rotated from this log, and report it if it wasn't.
   bool admits(const FoundFile& file);
   bool admits_archive(const FoundFile& archive);
-  // Tells whether a file that isn't admitted may have been under the path all the same.
+  // Tells whether a file that admits() rejects may still be a rotated file of this log.
   bool leaves_open(const FoundFile& file);
 
  private:
   // This is where the rotation has put the last file.
   struct Place {
     std::string name;
-    std::optional<FileInfo> renamed = std::nullopt;  // Unset for a copy or an archive.
+    // The renamed file; unset for a copy or archive.
+    std::optional<FileInfo> renamed = std::nullopt;
   };
 
   bool was_under_path(const FoundFile& file);

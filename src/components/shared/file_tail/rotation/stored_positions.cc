@@ -30,7 +30,7 @@ void follow_archives(PositionsFile& positions, int64_t saved_ns) {
   };
   Positions moved;
   for (const auto& [key, position] : positions.all()) {
-    // In a younger folder, all files are copies, and their times say nothing.
+    // In a folder newer than the saved positions, all files are copies, so their times say nothing.
     if (compression_by_name(key.path) == Compression::none || is_younger(folder_of(key.path)))
       continue;
     const std::string_view path = key.path;

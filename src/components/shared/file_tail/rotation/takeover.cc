@@ -18,7 +18,7 @@ bool is_past_of(const Tail& log, const std::string& path) {
                                  log.proven_name());
 }
 
-// A pattern that leaves a log to a target with other labels also leaves it the rotated files.
+// If a pattern excludes a log that another target reads, that target also gets its rotated files.
 std::shared_ptr<Tail> find_excluded_log(const std::string& path, const Turn& turn) {
   if (!turn.settings->leaves_out({path, turn.key.labels})) return nullptr;
   for (const std::shared_ptr<Tail>& log : turn.environment.targets_of(path))
@@ -50,8 +50,8 @@ bool is_copy_of_log(const FoundFile& found, const Tail& log) {
          is_beginning_of(found, file->get());
 }
 
-// Tells whether a copy of the log's content is left to the log's target for as long as it is one.
-// A few lines may also be the banner of another log, or the text of an earlier run of a job.
+// Tells whether the file is certainly a copy of the log, and so is left to the log's reader. A few
+// equal lines may also be the banner of another log, or the output of an earlier job.
 bool is_certain_copy(const FoundFile& found, const Turn& turn, const Tail& log) {
   if (turn.is_compressed()) return false;
   if (found.info.size >= int64_t{Head::size_max}) return true;
@@ -71,7 +71,7 @@ bool is_earlier_state(const FileInfo& content, ReadMark mark) {
          content.modified_ns <= mark.modified_ns() && content.size < mark.print().end();
 }
 
-// Leaves a copy of the log's present content to the log's target.
+// Skips a copy of the log's current content, but waits until the log's own reader has sent it.
 Takeover take_over_copy(const FoundFile& copy, const Tail& log) {
   const Tail::Durable sent = log.durable();
   if (sent.bytes >= copy.info.size && log.is_at_path(sent.inode))
@@ -105,7 +105,7 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
   const std::vector<ReadMark> marks = turn.marks().find_beginning(archive.beginning());
   const std::shared_ptr<Tail> log = find_log(turn);
   const bool may_grow = is_written == true || age < GrowthWatch::wait_max;
-  // No mark recognises a short copy of a log that has grown since, so the log itself is compared.
+  // No fingerprint matches a short copy of a log that has grown since, so compare the log itself.
   if (log != nullptr && archive.beginning().size() < Head::size_max && !archive.has_failed() &&
       is_past_of_a_target(turn)) {
     const FoundFile text = archive.content();
@@ -125,7 +125,7 @@ Takeover take_over_content(const FoundFile& found, Turn& turn, GrowthWatch& grow
     if (mark.is_only_known()) continue;
     const bool is_of_log = log != nullptr && turn.marks().has_path(mark, log->key().path);
     const bool is_related = is_of_log || turn.marks().has_path(mark, plain_path);
-    // The mark's reader may move it beyond what is compared here.
+    // Read the offset only once, since its reader may advance it during the comparison.
     const int64_t offset = mark.offset();
     const int64_t end = mark.print().end();
     // Logs may share a header, so a file with an unrelated name needs a longer match.
@@ -157,7 +157,7 @@ std::vector<ReadMark> find_marks_by_text(const FoundFile& found, const Turn& tur
   return marks;
 }
 
-// An archive has one mark for its text, and another one that says how far it has been read.
+// An archive has one record that identifies its unpacked text, and another with the read offset.
 int64_t delivered_of_text(ReadMark text, const Turn& turn) {
   int64_t offset = 0;
   for (const ReadMark mark : turn.marks().find_inode(text.inode(), turn.key.labels))
@@ -209,7 +209,7 @@ std::shared_ptr<Tail> find_original(const FoundFile& found, const Turn& turn) {
   return nullptr;
 }
 
-// The log's target doesn't look at backups, so what it hasn't read of one is left to this target.
+// The log's own reader ignores backups, so this target reads the part that it hasn't read.
 Takeover take_over_backup(const FoundFile& found, const Tail& log, Turn& turn,
                           GrowthWatch& growth) {
   if (has_writer(found.file.get()) == true && growth.is_growing(found.info, 2s, turn.now()))
@@ -224,10 +224,10 @@ Takeover take_over_backup(const FoundFile& found, const Tail& log, Turn& turn,
   return {.content_read = read};
 }
 
-// The log's target doesn't search every folder, so a copy there is treated like a backup.
+// The log's target doesn't search every folder. A copy in one that it skips counts as a backup.
 std::optional<Takeover> take_over_distant(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const auto originals = distant_originals(turn.environment.directories, turn.key.path);
-  // The search by text goes through all marks, which thousands of new logs can't afford.
+  // Searching by content scans all read positions, too slow for thousands of new logs.
   if (originals.empty() || find_log(turn) != nullptr) return std::nullopt;
   const std::vector<ReadMark> marks = find_marks_by_text(found, turn);
   if (marks.empty()) return std::nullopt;
@@ -253,8 +253,8 @@ std::optional<Takeover> take_over_distant(const FoundFile& found, Turn& turn, Gr
   return best;
 }
 
-// Grafana Alloy's positions name paths. A rotated file that has only been renamed since had another
-// one then, and is known by its size.
+// Grafana Alloy stores positions by path. A file that was renamed since then is listed under its
+// old path, so it is recognised by its size.
 bool was_read_by_predecessor(const FoundFile& found, const Turn& turn) {
   const int64_t saved_ns = turn.marks().inherited_ns();
   const FileInfo& info = found.info;
@@ -266,7 +266,7 @@ bool was_read_by_predecessor(const FoundFile& found, const Turn& turn) {
     const auto& [key, position] = entry;
     const bool is_own = key.labels == turn.key.labels ||
                         (turn.settings->has_legacy_positions && key.labels == "{}");
-    // The position stays with its path while the file there fits it.
+    // A stored position stays with its own path as long as the file there has that size.
     return is_own && position == std::to_string(info.size) && log != nullptr &&
            is_past_of(*log, key.path) && folder_of(key.path) == folder_of(found.path) &&
            inspect(key.path).value_or(FileInfo()).size != info.size;
@@ -312,7 +312,7 @@ std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Tu
   return std::nullopt;
 }
 
-// A rotation during the first search renames old files, so that search misses their new names.
+// Recognises old rotated files that the first search missed, because they were renamed during it.
 bool is_old_generation(const FoundFile& found, const Turn& turn) {
   const FileInfo& info = found.info;
   const int64_t first_run = turn.marks().first_run_ns() - file_time_grain_ns;
@@ -325,7 +325,7 @@ bool is_old_generation(const FoundFile& found, const Turn& turn) {
          std::ranges::any_of(original_names(name_in(found.path)), is_its_log);
 }
 
-// A log that is left out for its age has no target that would know its copies and its new names.
+// A log that is skipped for its age has no target that would track its copies and renames.
 std::optional<Takeover> take_over_quiet(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   const std::vector<ReadMark> marks = find_quiet_marks(turn, found);
   if (marks.empty()) return std::nullopt;
@@ -357,7 +357,7 @@ std::optional<Takeover> take_over_quiet(const FoundFile& found, Turn& turn, Grow
   return std::nullopt;
 }
 
-// Finds out how much of a file has been read whose inode no mark with its labels names.
+// Finds out how much of a file was read, if no position with its labels names its inode.
 Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth) {
   if (const auto excluded = take_over_excluded(found, turn)) return *excluded;
   if (const auto log = find_original(found, turn))
@@ -369,8 +369,8 @@ Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth)
   return take_over_restored(found, turn, growth);
 }
 
-// ext4 empties a file first, and sets its time when the blocks are free. Until then, the log's
-// target can't tell that the copy was made before the truncation.
+// ext4 truncates a file first and updates its time only once the blocks are freed. Until then, the
+// log's reader can't tell that the rotated copy was made before the truncation.
 bool may_be_in_truncation(const Tail& log, const FoundFile& copy) {
   if (Duration(file_time_now() - copy.info.modified_ns) > GrowthWatch::wait_max) return false;
   const auto info = inspect(log.key().path);
@@ -437,7 +437,7 @@ bool may_be_past_of_a_target(const Turn& turn) { return find_log(turn) != nullpt
 bool is_known_to_its_log(ReadMark file, const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
   const auto has_read_it = [&](ReadMark mark) {
-    // After a start, the log's target may not have proven a name such as app.1.log yet.
+    // After a start, the log's target may not yet know that app.1.log is one of its rotated names.
     const bool was_the_log = mark.inode() == file.inode() && mark.born_ns() == file.born_ns();
     return !mark.is_only_known() && mark.head().bits() == file.head().bits() &&
            (was_the_log || is_past_of(*log, turn.key.path));
@@ -486,8 +486,8 @@ Takeover take_over(const FoundFile& found, Turn& turn, const FileChain& own, Gro
     return is_settled ? read : take_over_quiet(found, turn, growth).value_or(read);
   };
   if (marks.empty() && !turn.is_compressed()) return or_quiet(take_over_text(found, turn, growth));
-  // Unfinished marks belong to targets of an earlier run, which must not read the file again if
-  // they return. They are marked as finished first, in case of a kill.
+  // Unfinished positions belong to targets from before the restart, which must not reread the file
+  // if they return. They are marked as finished first, in case the process is killed.
   for (ReadMark& mark : marks)
     if (!mark.is_finished()) mark.set_finished();
   // The target of an archive's temporary name has skipped it, and knows nothing of its text.

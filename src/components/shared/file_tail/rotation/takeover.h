@@ -17,7 +17,8 @@ class GrowthWatch {
   bool is_growing(const FileInfo& file, Duration timeout, SteadyTime now);
   void reset() { watched_.reset(); }
 
-  // Tells whether the log's target has fully checked its path since the first call for this file.
+  // Tells whether the log's reader has fully checked its path since this was first asked for
+  // `file`.
   bool is_seen_by(const TargetState& log, const FileInfo& file);
   void forget_look() { asked_.reset(); }
 
@@ -43,19 +44,19 @@ class GrowthWatch {
 
 struct Takeover {
   bool has_to_wait = false;  // Another target has to finish the file first, and has been asked to.
-  std::optional<ReadMark> read = std::nullopt;  // The file has been read up to this mark.
-  int64_t content_read = 0;  // This many bytes of an archive were read before its compression.
+  std::optional<ReadMark> read = std::nullopt;  // How far another target has read the file.
+  int64_t content_read = 0;  // The bytes that were read before the file was compressed.
 };
 
 // Tells whether the path is clearly a rotated name of another target, which has the same labels or
 // is excluded.
 bool is_past_of_a_target(const Turn& turn);
-// Works like is_past_of_a_target(), but also for names such as app-2.log.
+// Tells whether the path may be a rotated file of another target, including names like app-2.log.
 bool may_be_past_of_a_target(const Turn& turn);
 // Tells whether the file has a rotated name, and the target of its log has read its text before.
 bool is_known_to_its_log(ReadMark file, const Turn& turn);
-// Tells whether a file with a rotated name has to wait for the target of its log, which knows best
-// what has been read of it. Blocks.
+// Tells whether a file with a rotated name has to wait for the reader of the original log, which
+// knows best how much of it has been read. Blocks.
 bool awaits_its_log(const FoundFile& found, Turn& turn, GrowthWatch& growth);
 
 // The caller holds OpenFiles::lock_taking() until it has added the file. Blocks.

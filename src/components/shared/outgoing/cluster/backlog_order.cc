@@ -87,7 +87,7 @@ Task<> BacklogOrder::run(std::shared_ptr<BacklogOrder> self, StopToken stop) {
   while (!stop.stop_requested()) {
     const Backlogs own = backlogs_of(*self->sender_, options.clock);
     const auto is_awaited = [&](const auto& peer) { return self->is_awaited(peer.second); };
-    // Without backlogs, a node asks only once for each change.
+    // A node without backlogs asks its peers only once per cluster change.
     if (self->must_ask_.exchange(false) || !own.empty() ||
         std::ranges::any_of(self->peers_, is_awaited))
       co_await self->ask_peers(moving_of(own, horizon));
@@ -163,7 +163,7 @@ Task<> BacklogOrder::excuse_peers_in_outage(StopToken stop) {
     next_probe_ = clock.steady() + probe_pause;
     if (!to_probe_.empty()) was_any_taken_ = std::exchange(is_any_taken_, false);
   }
-  // Waiting requests aren't released while probing, so further tenants are left for the next call.
+  // Waiting requests aren't released while probing, so its time is limited. Other tenants wait.
   const SteadyTime end = clock.steady() + pause_max;
   std::set<std::optional<std::string>> refused;
   for (; !to_probe_.empty() && clock.steady() < end; to_probe_.pop_back()) {

@@ -26,7 +26,7 @@ class BacklogOrder {
     ClusterPoll& poll;
     Clock& clock;
     Logger logger;
-    std::string id;  // Equal for the senders of one endpoint on all nodes.
+    std::string id;  // The same for this endpoint on all nodes.
   };
   // A node isn't waited for once its backlog has stalled this long while the endpoint works here.
   static constexpr Duration standstill_timeout = 1min;
@@ -62,7 +62,7 @@ class BacklogOrder {
   Task<bool> is_refused(std::string tenant, StopToken stop) const;
   Task<> excuse_peers_in_outage(StopToken stop);
   bool is_awaited(const Progress& progress) const;
-  // Returns the times until which requests may be sent, or nothing if no change matters any more.
+  // Returns per tenant the newest time that may be sent, or nothing if changes no longer matter.
   std::optional<TenantTimes> find_horizon(const Backlogs& own);
 
   const Options options_;

@@ -10,7 +10,7 @@
 namespace alloy::outgoing {
 namespace {
 
-// A line without a tenant is no longer than this.
+// The maximum length of an encoded line that has no tenant name.
 constexpr size_t last_line_bytes = 48;
 
 template <typename Number>

@@ -24,9 +24,9 @@
 namespace alloy::outgoing {
 namespace {
 
-// A key is this mark with the number of the copy, and then a line for each destination.
+// A reader key is this prefix and an instance number, followed by one line per destination.
 constexpr std::string_view key_mark = "destinations ";
-constexpr std::string_view released_digest_mark = " sha256:";  // No URL contains a space.
+constexpr std::string_view released_digest_mark = " sha256:";  // Unambiguous: URLs have no spaces.
 // Earlier releases stored a further owner of all destinations as a line with this name.
 constexpr std::string_view released_owner_name = "~owner";
 
@@ -243,7 +243,7 @@ std::string as_last_released(const std::string& key) {
   return first_copy.substr(0, first_copy.size() - 1) + std::string(lines[2]);
 }
 
-// Other fields are escaped, so they never contain the mark.
+// Other fields of the key are escaped, so they never contain `token_file_mark`.
 std::string without_token_files(std::string key) {
   if (!has_destinations(key)) return key;
   for (size_t at = 0; (at = key.find(token_file_mark, at)) != std::string::npos;)
@@ -260,7 +260,7 @@ std::set<std::string_view> names_in_path(std::string_view address) {
       ' ');
   constexpr size_t parts_before_path = 3;
   const std::vector<std::string_view> parts = split(address, '/');
-  if (address.starts_with("projects/")) return {parts[1]};  // This is a topic of Pub/Sub.
+  if (address.starts_with("projects/")) return {parts[1]};  // The project of a Pub/Sub topic.
   std::set<std::string_view> names;
   for (size_t i = parts_before_path + 1; i < parts.size(); ++i) {
     // The last path segment is only a name if it follows a word such as "push".

@@ -15,7 +15,7 @@ namespace alloy::outgoing {
 // Names that select the recipient in addition to its tenant and account; see owners.h.
 using Owners = std::set<std::string>;
 
-// How data gets from a queue to a destination; see ways.h. It is never stored.
+// The routes from a queue to a destination; see ways.h. They are never stored.
 struct Way {
   std::vector<uint64_t> routes;
   bool is_alternative = false;  // Another destination of its group can substitute for it.
@@ -60,12 +60,12 @@ inline constexpr const char* released_exporter_key = "exporter";
 
 struct NextOutput {
   std::string key;
-  std::vector<std::string> released_keys;  // The names that earlier releases gave its reader.
+  std::vector<std::string> released_keys;  // Its queue reader's names in earlier releases.
 };
 enum class Inheritance : unsigned char {
   // The data is in another component's folder, so equal endpoint names prove nothing.
   same_destination,
-  // A new URL or a new secret keeps the backlog, too. Another tenant or account never does.
+  // The backlog survives a new URL or secret, but never a change of tenant or account.
   same_owner,
   // The user has said where the data is to go.
   by_command,

@@ -26,7 +26,8 @@ std::vector<NextOutput> next_outputs_of(const std::vector<DurableQueue::Output>&
   std::vector<NextOutput> next;
   for (std::string& released : reader_keys_of(identities)) {
     next.push_back({keys[next.size()], outputs[next.size()].released_keys});
-    // Earlier releases used the order to distinguish outputs that differ only in further owners.
+    // Earlier releases told outputs apart by their order if they only differed in additional
+    // owners.
     if (!contains(keys, released)) next.back().released_keys.push_back(std::move(released));
   }
   return next;
@@ -300,7 +301,7 @@ std::shared_ptr<Sender> DurableQueue::make_sender(const Output& output,
   return std::make_shared<Sender>(std::move(options), key);
 }
 
-// Returns the outlets that are gone.
+// Sets up the running senders for the new outputs, and returns those that were removed.
 std::vector<DurableQueue::RunningOutlet> DurableQueue::replace_outlets(
     const std::vector<Output>& outputs, const StoredData::Keys& keys, const Heirs& heirs) {
   std::vector<RunningOutlet> gone = std::exchange(outlets_, {});

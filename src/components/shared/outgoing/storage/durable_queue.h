@@ -54,7 +54,7 @@ class DurableQueue {
  public:
   struct Options {
     QueueContext context;
-    queue::FinishBatch finish;  // See QueueStore.
+    queue::FinishBatch finish;  // Makes a record of a left-over batch.
     queue::LogLimits limits = {};
     // Syncs the batch that the owner is gathering, or turns it into records. It is null unless the
     // queue takes log lines, since only their sources store positions.
@@ -69,10 +69,10 @@ class DurableQueue {
   };
   struct Output {
     OutputIdentity identity;
-    std::vector<std::string> released_keys = {};  // See NextOutput.
+    std::vector<std::string> released_keys = {};  // The output's keys in earlier releases.
     uint64_t encoding = 0;                        // Outputs with the same encoding share a log.
     Logger logger = {};
-    bool is_component = false;   // A component may still change the data, unlike a backend.
+    bool is_component = false;   // The output is a component, which may still change the data.
     bool copies_to_all = false;  // Every destination must get the data, unlike in `failover`.
     // If true, a removed output gets a few seconds to send its backlog. Its transport must not
     // depend on a file or another component, such as an authenticator, which may have changed its
@@ -92,11 +92,11 @@ class DurableQueue {
 
   // Opens the logs of earlier runs without creating a folder. Further calls do nothing.
   Result<> open(const QueuePlace& place);
-  // Returns null before open().
+  // Returns the store, or null before open().
   const std::shared_ptr<QueueStore>& store() const { return store_; }
 
-  // Returns an outlet for each output. Its sender needs a destination before start_senders().
-  // If the owner is gathering a batch, it adds that to the present log before open_logs().
+  // Returns a sender for each output. Each needs a destination before start_senders(). If the
+  // caller is gathering a batch, it must add that to the current log before open_logs().
   enum class Gathering : unsigned char { nothing, a_batch };
   std::vector<Outlet> set_outputs(const std::vector<Output>& outputs,
                                   Gathering gathering = Gathering::nothing);
@@ -108,8 +108,8 @@ class DurableQueue {
   bool has_undecided_backlog() const { return !undecided_.empty(); }
   // Tells whether the queue has taken over its outputs' backlogs from other folders.
   bool is_settled() const { return is_settled_; }
-  // Takes a step at the end of a load. An owner that stops during the load must take the last step
-  // itself, before end_run().
+  // Runs one step of moving backlogs at the end of a reload. An owner that stops during the reload
+  // must run the last step itself, before end_run().
   void settle(Settling step);
   // Moves the backlogs that a full disk has held up, and takes over those of components that have
   // ended. The owner calls it now and then, while nobody changes the outputs.
@@ -121,8 +121,8 @@ class DurableQueue {
   std::vector<std::shared_ptr<queue::Log>> open_logs();
   void start_senders();
 
-  // A run consists of begin_run(), tidy() calls and end_run(). begin_run() takes over the backlogs
-  // of renamed components.
+  // The owner calls begin_run(), then tidy() repeatedly, then end_run(). begin_run() takes over the
+  // backlogs of renamed components.
   void begin_run();
   void tidy();
   // Keeps sending for at most `drain_time`, and then stops the senders.
@@ -151,7 +151,7 @@ class DurableQueue {
     std::string key;
     // These outputs inherit the backlog unless another component now has its destinations.
     std::vector<std::string> heirs;
-    // These outputs skip the gathered batch if the backlog goes to another component.
+    // These outputs skip the unfinished batch if the backlog goes to another component.
     std::vector<std::string> newcomers;
     bool has_records = false;  // If false, the backlog is only the batch that was being gathered.
   };
@@ -232,7 +232,7 @@ class DurableQueue {
   std::shared_ptr<StoredData::Claim> claim_ GUARDED_BY(mutex_);
   bool is_running_ GUARDED_BY(mutex_) = false;
   std::optional<Duration> age_max_ GUARDED_BY(mutex_);
-  uint64_t share_bytes_ GUARDED_BY(mutex_) = 0;  // See queue_bytes_max().
+  uint64_t share_bytes_ GUARDED_BY(mutex_) = 0;  // The disk share; see queue_bytes_max().
   std::optional<SteadyTime> share_measured_at_ GUARDED_BY(mutex_);
   // The queue's size when its share was measured.
   uint64_t share_measured_bytes_ GUARDED_BY(mutex_) = 0;

@@ -12,7 +12,8 @@
 namespace alloy::outgoing {
 namespace {
 
-// Frees reserved disk space, since an unmoved backlog would be overtaken and never be deleted.
+// Frees reserved disk space for moving a backlog, which would otherwise be overtaken and never
+// deleted.
 void make_room_for_move(const QueueContext& context) {
   constexpr uint64_t cursors_bytes = 64 << 10;
   if (context.stored == nullptr) return;
@@ -20,8 +21,8 @@ void make_room_for_move(const QueueContext& context) {
   (void)make_room_from_reserve(in_storage.parent_path(), cursors_bytes);
 }
 
-// A failing sender has read ahead, and those records would overtake a backlog that has returned.
-// New handles make it begin with the oldest log, once it gets its logs again.
+// A failing sender has read ahead, and those records would overtake a backlog that is handed back.
+// Reopening its readers makes it restart with the oldest log, once it gets its logs again.
 void rewind_if_failing(const DurableQueue::Outlet& outlet, const QueueStore& store) {
   if (!outlet.sender->is_failing()) return;
   outlet.sender->hold();
@@ -52,7 +53,7 @@ void DurableQueue::take_over_former_folders() {
       if (moved) moved = former->move_reader(key, *store_);
     if (moved) moved = former->check_complete();
     if (!moved) {
-      // The note about the former storage stays, so the next start tries again.
+      // The file that names the former folder is kept, so the next start tries again.
       return context_.logger.warn("can't send all that waits in the former folder of the queue",
                                   {{"folder", folder}, {"err", moved.error()}});
     }

@@ -21,7 +21,7 @@ bool has_same_owner(const KnownDestination& former, const KnownDestination& next
   if (replaces_owner(former.owners, next.owners)) return false;
   if (former.tenant != next.tenant || former.account != next.account) return false;
   if (!former.tenant.empty() && !former.address.starts_with("projects/")) return true;
-  // A name that is only added to or removed from the path is a prefix or a corrected typo.
+  // A name that is only added to or removed from the URL path is taken for a prefix or a typo fix.
   const auto before = names_in_path(former.address);
   const auto after = names_in_path(next.address);
   return std::ranges::includes(before, after) || std::ranges::includes(after, before);
@@ -42,7 +42,7 @@ bool is_unchanged(const KnownDestination& former, const KnownDestination& next) 
   adjusted.owners = next.owners;
   return adjusted == next && !replaces_owner(former.owners, next.owners);
 }
-// A name such as "default" says nothing about an account.
+// A generic name such as "default" doesn't identify an account.
 bool has_other_server_and_token(const DestinationIdentity& former,
                                 const DestinationIdentity& next) {
   return former.account.empty() && !former.secret.empty() && former.secret != next.secret &&
@@ -62,7 +62,7 @@ bool has_new_secret(const KnownDestination& former, const KnownDestination& next
       !former.name.empty() && !next.name.empty() && former.name != next.name;
   return has_same_address(former, next) && has_same_owner(former, next) && !has_other_name;
 }
-// The backend has answered 401, and the user has added the credentials that it wants.
+// Tells whether the destination only gained its first credentials, as users add them after a 401.
 bool has_first_login(const KnownDestination& former, const KnownDestination& next) {
   return has_same_address(former, next) && former.name == next.name &&
          former.tenant == next.tenant && former.account.empty() &&
@@ -99,7 +99,7 @@ bool has_learned_owner(const KnownDestination& former, const KnownDestination& n
   return former.address == next.address && former.name == next.name && tenants && accounts &&
          *tenants + *accounts > 0 && !replaces_owner(former.owners, next.owners);
 }
-// Earlier releases stored nothing for an owner whose file was missing.
+// Earlier releases stored no tenant or account if the file that names it was missing.
 bool was_stored_without_owner(const KnownDestination& former, const KnownDestination& next) {
   return has_learned_owner(next, former) &&
          (former.tenant.empty() || former.tenant == next.tenant) &&

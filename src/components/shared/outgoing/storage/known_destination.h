@@ -12,7 +12,7 @@ inline constexpr std::string_view empty_file_mark = "<in the empty file ";
 // Describes a destination in a stored key. Earlier releases didn't store its tenant and account.
 struct KnownDestination : DestinationIdentity {
   bool is_released = false;
-  std::string token_in_file = {};  // The digest is empty if there is no token file.
+  std::string token_in_file = {};  // A digest of the token file's token, or empty.
   auto operator<=>(const KnownDestination&) const = default;
 };
 

@@ -19,7 +19,7 @@ class StoredData;
 class LeadsLinesToDestinations {
  public:
   virtual ~LeadsLinesToDestinations() = default;
-  // The result may be empty. The function is thread-safe.
+  // Returns the destinations of the log lines, which may be none. It is thread-safe.
   virtual OutputIdentity line_destinations() const = 0;
 };
 

@@ -10,7 +10,7 @@ namespace alloy::outgoing {
 
 std::string digest_of_rule(const Schema& schema, const void* rule) {
   std::string text;
-  // An infinite number ends the JSON early, but the text before it will do.
+  // An infinite number cuts the JSON short, but the text up to there suffices for the digest.
   (void)append_body_json(text, schema, rule);
   return sha256_hex(text);
 }
@@ -22,7 +22,7 @@ void LineRules::replace(RuleDigests own, Links next) {
   own_ = std::move(own);
   next_ = std::move(next);
   lock.unlock();
-  // The pause only waits for batches in flight, since later batches notice the change themselves.
+  // Pausing the log readers only waits for batches in flight; later ones see the new rules.
   if (!keeps_all && readers_ != nullptr) (void)readers_->pause();
 }
 

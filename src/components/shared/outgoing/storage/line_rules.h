@@ -1,5 +1,5 @@
-// Tells which stages, rules and processors work on log lines from a component on. Any of them may
-// mask or drop text, so a file that is removed together with one is not read to its end.
+// Tracks the stages, rules and processors that log lines pass downstream of a component. They may
+// mask or drop text, so a file whose target is removed along with one isn't read to its end.
 #pragma once
 
 #include <memory>
@@ -28,14 +28,14 @@ RuleDigests digests_of(const std::vector<Rule>& rules) {
   return digests;
 }
 
-// This is a base of the receivers that pass lines on. It is thread-safe.
+// The base class of receivers that pass log lines on. It is thread-safe.
 class LineRules {
  public:
   explicit LineRules(const Services& services) : readers_(services.find<LogReaders>()) {}
   virtual ~LineRules() = default;
 
-  // A component calls this before it applies its rules. If one may be gone, the call waits for the
-  // batches that readers have under way.
+  // A component calls this before it applies its rules. If a rule may have been removed, the call
+  // waits for the batches that log readers have in flight.
   template <class Receiver>
   void announce_rules(RuleDigests own, const std::vector<std::shared_ptr<Receiver>>& receivers) {
     Links next;

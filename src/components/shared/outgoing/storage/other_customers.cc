@@ -50,7 +50,7 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
                       std::back_inserter(relatives));
   for (std::string& relative : relatives) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
-    // A backend may well move to an address that a component has left before this change.
+    // A backend may legitimately move to an address that a component stopped using earlier.
     const bool has_left_earlier =
         relative.contains(removed_output_mark) || has_been_unowned(context, relative);
     if (has_left_earlier && !is_new_token) continue;

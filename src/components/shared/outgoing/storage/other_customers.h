@@ -13,8 +13,8 @@ namespace alloy::outgoing {
 // false in a module, where that can't be known.
 bool was_removed(const QueueContext& context, const QueuePlace& place);
 
-// A component that takes the label of a removed one may be that of another customer, so it only
-// gets the backlogs of its own destinations, and those that an earlier release has stored.
+// A component that reuses a removed one's label may serve another customer. So it only inherits
+// backlogs for its own destinations, and those stored by an earlier release.
 std::vector<std::vector<size_t>> find_heirs_after_removal(const std::vector<std::string>& former,
                                                           const std::vector<NextOutput>& next);
 

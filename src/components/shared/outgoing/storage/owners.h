@@ -14,9 +14,9 @@
 
 namespace alloy::outgoing {
 
-// An owner stays the same while it keeps one of its names. Only their digests are stored.
+// Adds a tenant or account, which stays the same while any of its names does. Stores only digests.
 void add_owner(DestinationIdentity& destination, std::initializer_list<std::string_view> names);
-// Unlike other owners, this one is shown in messages.
+// Adds a tenant that a stage assigns. Unlike other account names, it is shown in messages.
 void add_stage_tenant(DestinationIdentity& destination, std::string_view tenant);
 std::string describe_stage_tenants(const Owners& owners);
 // Returns NAME for /realms/NAME (Keycloak), /tenants/NAME and /NAME/oauth2 (Entra ID), or nothing.
@@ -32,8 +32,8 @@ void add_token_issuer(DestinationIdentity& destination, std::string_view url,
   add_owner(destination, {issuer.tenant});
 }
 
-// Another subject is another owner. But a file may be renewed with a new serial number or name of a
-// pod in its subject, so it keeps its owner as long as it keeps its path.
+// A certificate with another subject belongs to another account. But a renewal may change a serial
+// number or pod name in the subject, so a file with the same path keeps its account.
 struct ClientCertificate {
   std::string pem;
   std::string path;

@@ -15,18 +15,18 @@ inline constexpr std::string_view removed_output_mark = "-removed-";
 
 struct QueuePlace {
   std::string component;                 // The component's data folder.
-  std::string inner;                     // The queue's folder within that: "queue/logs".
-  std::string stored = {};               // The folder that the user has chosen instead, if any.
+  std::string inner;                     // The queue's path in the data folder: "queue/logs".
+  std::string stored = {};               // The user's replacement for that folder, if any.
   std::vector<std::string> former = {};  // The queue's folders in earlier releases.
 
   std::string own() const { return component + "/" + inner; }
   std::string path() const { return stored.empty() ? own() : stored; }
   // Returns the folders besides path() that an earlier configuration has used for this queue.
   std::vector<std::string> other_folders(queue::FileSystem& files) const;
-  // Records `stored` in a file beside own(), because the next configuration may not name that
-  // folder.
+  // Records the path `stored` in a file beside the queue's own folder, because the next
+  // configuration may not name that path.
   Result<> note_storage(queue::FileSystem& files) const;
-  // Returns the place that keeps the backlog of a reader which is gone.
+  // Returns the storage location for the backlog of a queue reader that was removed.
   QueuePlace for_removed(std::string_view key) const;
 };
 

@@ -43,7 +43,7 @@ std::vector<LogName> find_logs(const std::string& folder, const std::vector<std:
   return logs;
 }
 
-// Recovery takes a file that it can't open for a damaged one, and gives its data up.
+// Checks that the files can be opened, since recovery would discard the others as damaged.
 Result<> check_access(queue::FileSystem& files, const std::string& folder) {
   std::vector<std::unique_ptr<queue::File>> open_files;
   for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
@@ -202,8 +202,8 @@ Result<> QueueStore::move_reader(const std::string& key, QueueStore& target, Ord
   return {};
 }
 
-// Copies a reader's backlog. By age, it sorts before the source, which other readers may still
-// use. The name is deterministic, so a copy that a crash has interrupted is made again.
+// Copies a reader's backlog. With Order::by_age, the copy sorts before the source log, which other
+// readers may still use. Its name is deterministic, so a copy interrupted by a crash is redone.
 Result<> QueueStore::receive(queue::Log& source, uint64_t number, const std::string& key,
                              Order order) {
   const uint64_t name = queue::checksum(
@@ -231,7 +231,7 @@ bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys)
   for (const std::string& key : entry.log->reader_keys()) {
     if (!contains(keys, key)) return false;
   }
-  // A new reader may still get a backlog from another folder that is younger than this log.
+  // A new reader may still inherit a backlog that is newer than this log from another folder.
   const auto is_reader = [&](const std::string& key) { return entry.log->has_reader(key); };
   if (entry.is_closed || (entry.has_had_readers && !std::ranges::all_of(keys, is_reader)))
     return false;
@@ -246,7 +246,7 @@ bool QueueStore::suits(const Entry& entry, const std::vector<std::string>& keys)
 
 QueueStore::LogPointer QueueStore::assign(uint64_t encoding, const std::vector<std::string>& keys) {
   const MutexLock lock(mutex_);
-  // An older log would otherwise be deleted for having no reader.
+  // Restore readers with damaged cursors, or an older log would be deleted for having no reader.
   for (const Entry& entry : entries_)
     for (const std::string& key : keys)
       if (entry.log->has_lost_reader(key)) entry.log->add_reader(key);

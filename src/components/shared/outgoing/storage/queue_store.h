@@ -48,8 +48,8 @@ class QueueStore {
 
   std::vector<std::string> reader_keys() const;
   queue::ReaderStats waiting_for(const std::string& key) const;
-  // Gives each new key the position of the slowest of its former keys, which are then forgotten.
-  // Returns the readers that `shared` has split off for destinations that are gone.
+  // Gives each new reader key the position of the slowest reader that it replaces, and drops those.
+  // Returns the readers that `shared` has split off for removed destinations.
   std::set<std::string> pass_on(const std::map<std::string, std::vector<std::string>>& former_keys,
                                 const SharedBacklogs& shared = {});
   // Moves a reader's unsent records to another store, and removes the reader here.
@@ -101,7 +101,7 @@ class QueueStore {
   bool suits(const Entry& entry, const std::vector<std::string>& keys) const REQUIRES(mutex_);
 
   const Options options_;
-  Result<> unopened_;                               // Set only by open().
+  Result<> unopened_;                               // The error of open(), if it failed.
   std::atomic<uint64_t> parked_from_ = UINT64_MAX;  // The number of the first parked log.
   mutable Mutex mutex_;
   std::vector<Entry> entries_ GUARDED_BY(mutex_);  // The entries are sorted by number.

@@ -8,7 +8,8 @@
 
 namespace alloy::outgoing {
 
-// Idle readers haven't followed the last load yet, and the next load may remove their targets.
+// Idle readers may still use the route from before the last load, and the next load may remove
+// their targets.
 SourceRoute::SourceRoute(const Services& services)
     : stored_(services.find<StoredData>()), readers_(services.find<LogReaders>()) {
   if (readers_ == nullptr) return;
@@ -42,7 +43,7 @@ bool SourceRoute::is_undecided() const {
 
 // Makes the present route the owner, unless that has to wait for the targets of a reload.
 SourceRoute::Followed SourceRoute::follow() {
-  // Loads of modules may follow each other without a pause.
+  // The wait is limited, since reloads of modules may follow each other without a pause.
   constexpr Duration wait_max = 30s;
   const MutexLock lock(mutex_);
   std::optional<uint64_t> version;

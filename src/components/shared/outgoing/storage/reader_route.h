@@ -1,6 +1,6 @@
-// Keeps the lines of a target from the tenant that a reload gives to other targets. A reload
-// changes a writer before the source in front of it. So the readers of logs wait after a tenant
-// has been replaced or a stage removed, until their source has applied the targets of that reload.
+// Keeps a target's lines from reaching a tenant that a reload has meant for other targets. A reload
+// updates a writer before its source. So after a tenant is replaced or a stage removed, log readers
+// pause until their source has applied that reload's targets.
 #pragma once
 
 #include <functional>
@@ -23,7 +23,7 @@ using LineOwner = std::shared_ptr<const std::string>;
 // A source keeps this until its readers match the targets of a reload: those of removed targets
 // have called ReaderRoute::leave(), and the others have their new labels.
 using PendingTargets = std::shared_ptr<const void>;
-// A source passes this if its readers never continue with outdated arguments.
+// Passed for the pending targets by a source whose readers never run with outdated arguments.
 inline constexpr PendingTargets* no_targets = nullptr;
 
 // The route from a log source to its receivers. It is thread-safe.
@@ -34,22 +34,21 @@ class SourceRoute {
   // Sets `pending` if a load is running. `change` may reroute the pipeline behind the receivers.
   void set_receivers(std::vector<LogsReceiverPointer> receivers, PendingTargets* pending,
                      const std::function<void()>& change = nullptr);
-  // A source whose deliveries may outlive it calls this at its end. They end under the locks of
-  // queues, and mustn't wait for a load there.
+  // A source calls this at its end if its acknowledgements may outlive it. They complete under the
+  // locks of queues, and mustn't wait for a reload there.
   void end() { subscription_.reset(); }
   std::string key() const { return route_.key(); }
   bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
   RuleDigests rules() const { return way_.rules_on_the_way(); }
 
-  // Returns the owner of the lines that are read now, or null if the readers have to wait.
+  // Returns the tenant or account of the lines being read, or null if the readers have to wait.
   LineOwner owner();
-  // Refuses the batch while the readers have to wait, or if its owner has been replaced.
+  // Refuses the batch while readers are paused, or if it was read for a replaced destination.
   Result<> pass(const std::string& owner, const LogBatch& batch);
-  // Pushed lines never wait for a reload, because both the old and the new route are right for
-  // them.
+  // Forwards pushed lines without waiting for a reload: the old and the new route both suit them.
   Result<> pass_pushed(const LogBatch& batch) { return fanout_.receive(batch); }
 
-  // Tells whether the readers may be those of a former configuration.
+  // Tells whether the log readers may still be those of the previous configuration.
   bool is_undecided() const;
   // Tells whether readers wait for a reload's targets because a destination or rule was replaced.
   bool awaits_targets() { return follow().is_replaced; }
@@ -63,12 +62,12 @@ class SourceRoute {
   };
   Followed follow();
 
-  const StoredData* const stored_;  // Null if standalone, like readers_.
+  const StoredData* const stored_;  // Null, like readers_, if no runtime provides it.
   LogReaders* const readers_;
-  // A source holds a copy while its targets are pending.
+  // A source holds a copy of this token until its readers match the targets of a reload.
   const PendingTargets pending_ = std::make_shared<char>();
   LogsFanout fanout_;
-  LineRoute route_{nullptr};   // No component is in front of a source.
+  LineRoute route_{nullptr};   // Null, since a source has no upstream component.
   LineRules way_{Services()};  // set_receivers() pauses the readers by itself.
   Mutex mutex_;
   std::vector<LogsReceiverPointer> receivers_ GUARDED_BY(mutex_);
@@ -86,7 +85,7 @@ class ReaderRoute {
   // The source must outlive this object.
   explicit ReaderRoute(SourceRoute& source) : source_(source) {}
 
-  // Returns null if the reader has to wait.
+  // Returns the owner of the lines being read, or null if the reader has to wait.
   LineOwner owner() const;
   // Waits for owner(). Only a stop makes it fail.
   Task<Result<LineOwner>> await_owner(StopToken stop) const;
@@ -95,7 +94,7 @@ class ReaderRoute {
   enum class Cause : unsigned char { has_ended, may_be_unwanted };
   void leave(Cause cause = Cause::has_ended);
   void come_back();
-  // Returns nothing unless the target has left.
+  // Returns the last owner of the target's lines, or nothing unless the target has left.
   std::optional<std::string> last_owner() const;
   // Tells whether the target has left, and a finished reload has replaced its destination.
   bool is_cut_off() const;

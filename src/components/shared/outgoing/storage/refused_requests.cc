@@ -81,7 +81,8 @@ Result<> RefusedRequests::write(const Encoded& request) {
   const auto& [component_id, info, payload] = request;
   const std::string storage = std::filesystem::path(folder_).parent_path();
   const uint64_t free = queue::real_file_system().free_bytes(storage).value_or(UINT64_MAX);
-  // Without the lower bound, a new request would evict those just saved with the reserved space.
+  // The size limit has a floor, or a new request would evict those just saved in the reserved
+  // space.
   const uint64_t room =
       std::clamp(free / free_bytes_per_refused_byte, refused_reserve_bytes_max, bytes_max);
   if (payload.size() > room) return fail("it is larger than the room for refused requests");

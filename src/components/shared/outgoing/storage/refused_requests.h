@@ -19,14 +19,14 @@ namespace alloy::outgoing {
 inline constexpr std::string_view refused_folder = "refused";
 
 struct RefusedRequest {
-  std::string queue;       // See QueuePlace::inner.
+  std::string queue;       // The queue's subfolder, such as "queue/logs".
   std::string reader_key;  // The key identifies the destination.
   std::string url;         // The URL contains no password.
   std::string tenant;
   int status = -1;  // The HTTP status, or -1 if there was none.
   std::string answer;
   std::string items_name;  // The name of the items, such as "samples".
-  std::string example;     // See SendObserver::example().
+  std::string example;     // The start of the refused data, as text.
   WallTime time;
   queue::RecordInfo info;
   std::string payload;  // The payload is stored as it was in the queue.

@@ -38,7 +38,7 @@ class SampleRoute {
   OutputIdentity destinations() const;
 
  private:
-  StoredData* const stored_;  // May be null.
+  StoredData* const stored_;  // Null if there is no StoredData service.
   mutable Mutex mutex_;
   std::vector<MetricsReceiverPointer> receivers_ GUARDED_BY(mutex_);
 };

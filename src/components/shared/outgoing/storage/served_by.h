@@ -21,7 +21,7 @@ bool has_replacement(const std::vector<std::string>& former, const std::vector<s
 // data that a processor still holds may go to any other successor.
 bool changes_owner(const OutputIdentity& former, const OutputIdentity& next);
 
-// Links destinations of which any may get the whole backlog, like the levels of `failover`. All of
+// Groups destinations of which any may get the whole backlog, like the levels of `failover`. All of
 // them then count as replaced if any tenant changes or any account is replaced.
 OutputIdentity with_shared_owners(OutputIdentity destinations);
 
@@ -45,13 +45,14 @@ inline constexpr const char* keeps_owners_mark = "keeps_owners";
 std::string reader_key_of(const OutputIdentity& output);
 // Returns the destinations of a reader, or none for the names that earlier releases gave.
 OutputIdentity destinations_of_reader(std::string_view key);
-// Returns the only destination of a writer's or an exporter's reader, without further owners.
+// Returns the single destination in the key of a writer's or exporter's queue reader, without its
+// `owners`.
 DestinationIdentity destination_of_reader(std::string_view key);
 
 // A stored destination may contain values of references that only an earlier run knew, so they
 // can't be masked one by one. A mask that replaces this test string hides the whole destination.
 inline constexpr std::string_view any_stored_destination = "any stored destination";
-// Returns what the log may say about a reader. `stored` may be null.
+// Returns a queue reader's description for log messages, with secrets masked. `stored` may be null.
 std::string shown_reader(const StoredData* stored, std::string_view key);
 
 }  // namespace alloy::outgoing

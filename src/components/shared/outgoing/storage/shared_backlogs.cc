@@ -38,7 +38,7 @@ struct Renumbering {
   uint64_t from;
   uint64_t to;
 };
-// Adds aliases for all numbers that a destination has had in a former reader.
+// Adds aliases for all ids that a destination has had in a former queue reader.
 void add_aliases(const queue::Log& log, const std::string& former, Renumbering change,
                  std::vector<queue::Withheld>& withheld) {
   std::vector<queue::Withheld> known = log.withheld_by(former);
@@ -135,12 +135,12 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
                                std::bind_front(is_alias_for, each.destination)))
         until[each.destination] = each.until;
   }
-  // Earlier releases numbered a destination without its further owners.
+  // Earlier releases computed a destination's number without its additional owners.
   for (const DestinationIdentity& each : destinations_of_reader(heir))
     if (const auto found = until.find(number_of(without_owners({each}).front()));
         found != until.end())
       until.try_emplace(number_of(each), found->second);
-  // If such a destination returns, it gets these records from its own reader.
+  // If a removed destination returns, it gets these records from its own reader.
   for (const uint64_t number : gone_) until[number] = log.end();
   for (const uint64_t number : numbers_in(heir)) {
     // A newly added destination gets the backlog too, since routes may now lead the data there.
@@ -156,7 +156,7 @@ std::vector<queue::Withheld> SharedBacklogs::withheld_by(
         }
     until[number] = first;
   }
-  // Several former readers may bring the same alias.
+  // Several former readers may have the same destination alias; the furthest cursor wins.
   for (const auto& [alias, cursor] : std::exchange(withheld, {}))
     if (cursor.sequence > until[alias].sequence) until[alias] = cursor;
   for (const auto& [number, cursor] : until)
@@ -190,8 +190,8 @@ void SharedBacklogs::withhold_from_others(queue::Log& log, const std::string& ke
   if (own.empty() || next_.empty() || log.position_of(key) == log.end()) return;
   std::vector<queue::Withheld> withheld = log.withheld_by(key);
   std::set<uint64_t> others = next_;
-  // With several destinations, part of the backlog may only have a new one as its route. Also, the
-  // writers behind an exporter's input look new if only the input's name was stored.
+  // With several destinations, some of the backlog may be routable only to a new one. Also, if only
+  // an exporter's input name was stored, the writers behind it look like new destinations.
   const DestinationIdentity first = destination_of_reader(key);
   if (own.size() == 1 && !(first.address.empty() && first.name.ends_with(".input")))
     others.insert(any_newcomer);

@@ -16,9 +16,9 @@
 
 namespace alloy::outgoing {
 
-// Records from an upstream queue name destinations by the numbers that they had then. So when a
-// destination's number changes, as with a new address or token, a reader also withholds by an
-// alias. The alias combines one half of the old number with one half of the new one.
+// Records from an upstream queue identify destinations by their ids at that time. So when an id
+// changes, as with a new address or token, a reader also matches an alias when it withholds
+// records. The alias combines one half of the old id with one half of the new one.
 constexpr uint64_t alias_of(uint64_t former, uint64_t present) {
   return (former & ~uint64_t{UINT32_MAX}) | (present & UINT32_MAX);
 }
@@ -30,7 +30,7 @@ class SharedBacklogs {
  public:
   enum class Content : unsigned char { metrics, other };
 
-  // Without a change, nothing is withheld.
+  // By default, there was no change of destinations, so no data is withheld from any.
   SharedBacklogs() = default;
   // Takes the names of all readers before and after the change.
   SharedBacklogs(const std::vector<std::string>& former, const std::vector<std::string>& next,
@@ -42,7 +42,7 @@ class SharedBacklogs {
   // Adds a reader for the destinations that a former reader loses, and returns its name. The name
   // is empty if nothing waits for such a destination.
   std::string split_off(queue::Log& log, const std::string& former) const;
-  // Nothing is split off a reader that only has the batch that was being gathered.
+  // Keeps split_off() from splitting a reader whose only backlog is the unfinished batch.
   void leave_undivided(const std::string& former) { undivided_.insert(former); }
   // Withholds an ownerless backlog from the remaining destinations, since it may return to an
   // output that leads to them too.
@@ -50,7 +50,7 @@ class SharedBacklogs {
 
  private:
   std::set<std::string> undivided_;
-  // These hold the results of number_of().
+  // These members hold destinations, each identified by its number_of().
   std::multimap<uint64_t, uint64_t> predecessors_;
   std::set<uint64_t> next_;
   std::set<uint64_t> gone_;

@@ -19,22 +19,21 @@ bool is_late_module(std::string_view name) {
 
 std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
-// Returns the family that the component would have outside of any foreach.
+// Removes the foreach items from the name of a component family.
 std::string without_items(const std::string& family) {
   return family.substr(0, family.find("/foreach_"));
 }
 
-// Tells whether two families differ at most in foreach items, so destinations may pass between
-// them.
+// Tells whether two component families differ only in their foreach items, so that destinations may
+// move between them.
 bool is_kin(const std::string& family, const std::string& other) {
   return without_items(family) == without_items(other);
 }
 
-// The writers of all items that have gone are listed under this key.
+// Returns the key that lists the writers of all removed foreach items.
 std::string key_of_former_items(const std::string& family) { return without_items(family) + "/*"; }
 
-// Returns the number of ids that two folders of components share, at equal distances from their
-// ends.
+// Counts the equal path segments of two component folders, compared from their ends.
 size_t count_equal_ids(std::string_view left, std::string_view right) {
   const std::vector<std::string_view> ids = split(left, '/');
   const std::vector<std::string_view> others = split(right, '/');
@@ -81,7 +80,7 @@ void StoredData::forget_ended_claims() const {
 }
 
 Result<> StoredData::sync() {
-  // The second round finds what has moved from a processor's queue to a writer's during the first.
+  // The second round syncs data that moved from a processor's queue to a writer's during the first.
   for (int round = 0; round < 2; ++round) {
     for (const std::shared_ptr<Claim>& claim : live_claims()) {
       const SerialLock lock(claim->mutex_);
@@ -190,7 +189,7 @@ void StoredData::end_load() {
   has_loaded_ = true;
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
-  loads_ = 0;  // Reset first, so that no queue starts to wait for the last step after missing it.
+  loads_ = 0;  // Reset first, or a queue could wait for a takeover that it has missed.
   settle(Settling::take_over_backlogs);
   const MutexLock lock(mutex_);
   for (const auto& [folder, claim] : claims_) claim->keys_before_load_.reset();
@@ -262,7 +261,7 @@ bool StoredData::are_of_two_pipelines(const DestinationIdentity& former,
   const MutexLock lock(mutex_);
   const size_t writers_before = logins_before_load_.count(added);
   if (gone == added || writers_before == 0 || !logins_before_load_.contains(gone)) return false;
-  // In the middle of a swap, a destination also has one more writer.
+  // While two writers swap destinations during a load, one destination briefly has both.
   if (is_loading()) return true;
   const auto sends_there = [&](const auto& claim) {
     return !claim->has_ended_ && claim->logins_.contains(added);
@@ -344,9 +343,9 @@ std::shared_ptr<void> StoredData::hold_lines(std::function<bool()> send) {
 
 void StoredData::send_held_lines(const std::vector<std::string>& former,
                                  const std::vector<std::string>& next) {
-  // During a load, it is still open whether a new URL or token is a move or a swap of two
-  // pipelines. Lines in a queue wait for that decision, but held lines would go to the new
-  // destination.
+  // Until a reload ends, it is unknown whether a new URL or token is a moved backend or a swap of
+  // two pipelines. Queued lines wait for that decision, but lines held in stages would go to the
+  // new destination.
   const auto stays = [&](const std::string& key) { return is_served_by(key, next); };
   if (is_loading() ? std::ranges::all_of(former, stays) : !has_replacement(former, next)) return;
   MutexLock lock(mutex_);

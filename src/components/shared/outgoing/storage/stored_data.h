@@ -56,8 +56,8 @@ class StoredData final : public LoadObserver {
     void end();
     // The queue has looked for backlogs of its destinations in other folders.
     void note_settled() { is_settled_ = true; }
-    // A queue is new from the load that leads it to other destinations, until the first load after
-    // it has looked for their backlogs.
+    // A queue counts as new from the load that changes its destinations, until the first load after
+    // it has searched for their backlogs.
     enum class Age : unsigned char { is_new, has_looked, is_old };
     std::atomic<Age> age = Age::is_old;
 
@@ -73,7 +73,7 @@ class StoredData final : public LoadObserver {
     QueuePlace place_;
     std::vector<std::string> keys_;
     std::optional<std::vector<std::string>> keys_before_load_;
-    std::set<std::string> logins_;  // A queue that leads to other components has none.
+    std::set<std::string> logins_;  // Empty for a queue that feeds other components.
   };
   void claim(const std::string& folder, const std::shared_ptr<Claim>& claim);
   // Calls `use` if no queue has claimed the folder. No queue can claim it during the call.
@@ -102,15 +102,16 @@ class StoredData final : public LoadObserver {
   void note_outputs(Claim& claim, const QueuePlace& place, Keys keys);
   // Tells whether another component of the same family has the destinations of a reader.
   bool has_other_owner(const QueuePlace& place, const std::string& key) const;
-  // Tells whether the present load has given the destinations of a reader to another component.
-  // Only the backlog of a writer can enter or leave the items of a foreach.
+  // Tells whether the current load has given a reader's destinations to another component. Only a
+  // writer's backlog may move into or out of the items of a foreach.
   enum class Among : unsigned char { same_item, all_items };
   bool has_new_owner(const QueuePlace& place, const std::string& key, Among among) const;
-  // Tells whether the present load has taken a reader's destinations from another, remaining
-  // component.
+  // Tells whether the current load has moved a queue reader's destinations here from another
+  // component that still exists.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
-  // Tells whether two destinations belong to two pipelines, and aren't one backend before and after
-  // a move or a new token: both were in use before the last load, and `next` has gained no writer.
+  // Tells whether two destinations belong to different pipelines, rather than being one backend
+  // with a new address or token: both were in use before the last load, and `next` has gained no
+  // writer.
   bool are_of_two_pipelines(const DestinationIdentity& former,
                             const DestinationIdentity& next) const;
   // Tells whether another pipeline's destination has taken the place of one in `former`.

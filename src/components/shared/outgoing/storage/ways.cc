@@ -31,7 +31,8 @@ size_t count_backends(const OutputIdentity& destinations) {
 }
 
 OutputIdentity with_joined_ways(OutputIdentity destinations) {
-  // Short lists stay unchanged, because the stored owners of `failover` count equal entries.
+  // Short lists of destinations aren't merged, since the stored owners of `failover` count
+  // duplicates.
   constexpr size_t usual_size_max = 64;
   if (destinations.size() <= usual_size_max) return destinations;
   OutputIdentity joined;

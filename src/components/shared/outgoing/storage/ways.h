@@ -7,15 +7,15 @@
 
 namespace alloy::outgoing {
 
-// Marks the destinations as alternatives: gathered data needn't wait while one of them remains.
+// Marks the destinations as alternatives: an unsent batch needn't wait while any one remains.
 OutputIdentity as_one_backend(OutputIdentity destinations);
 size_t count_backends(const OutputIdentity& destinations);
 
-// A list has a destination once per route to it. In a long list, these entries are merged.
+// Merges the entries of a long list, which has each destination once per route to it.
 OutputIdentity with_joined_ways(OutputIdentity destinations);
 
 OutputIdentity behind_route(uint64_t route, OutputIdentity destinations);
-// Returns the former destinations that are gone together with a route to them.
+// Returns the former destinations that were removed together with a route that led to them.
 OutputIdentity gone_with_route(OutputIdentity former, const OutputIdentity& next);
 
 }  // namespace alloy::outgoing

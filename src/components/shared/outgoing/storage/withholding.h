@@ -1,5 +1,5 @@
-// Tells writers which destinations must not get a batch (see SharedBacklogs). Lines and samples
-// have no place for that, so it travels beside the plain calls that pass them on.
+// Tells writers which destinations must not get a batch (see SharedBacklogs). Batches of lines and
+// samples have no field for that, so it is passed beside the function calls.
 #pragma once
 
 #include <cstdint>
@@ -14,17 +14,17 @@ struct ClientContext;
 
 namespace alloy::outgoing {
 
-// Returns the number under which records are withheld from a destination. A new label keeps it.
+// Returns the id by which records are withheld from a destination. It survives a new block label.
 uint64_t number_of(const DestinationIdentity& destination);
-// A split-off backlog is also withheld from this number for each destination that stays. That marks
-// it as a copy: the components in front of that destination see the same items twice.
+// Returns the id from which a split-off backlog is also withheld, for a destination that stays. It
+// marks a copy: the components in front of that destination see the same items twice.
 constexpr uint64_t copy_mark_of(uint64_t destination) { return ~destination; }
 // The placeholder destination of lines that only feed stages and reach no writer.
 inline constexpr uint64_t no_writer = 1;
 // Tells whether `withheld` marks a batch as a copy for the destination; see copy_mark_of().
 bool is_copy_for(const std::vector<uint64_t>& withheld, uint64_t destination);
 
-// While this exists, what this thread passes on is withheld from these destinations and no others.
+// While this object lives, data that this thread forwards skips exactly these destinations.
 class Withholding {
  public:
   explicit Withholding(std::vector<uint64_t> destinations = {});
@@ -35,7 +35,8 @@ class Withholding {
   static bool is_active();
   static bool excludes(const DestinationIdentity& destination);
   static bool is_copy_for(uint64_t destination);
-  // Returns the client for a batch that becomes OTLP again. It is null if nothing is withheld.
+  // Returns the client context, with the withheld destinations, for a batch that becomes OTLP
+  // again. It is null if nothing is withheld.
   static std::shared_ptr<const otlp::ClientContext> client();
 
  private:

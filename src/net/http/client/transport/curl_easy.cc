@@ -65,7 +65,7 @@ int on_connected(void* user, char*, char*, int, int) {
   return CURL_PREREQFUNC_OK;
 }
 
-// Remembers the first address tried: what an error message names.
+// Opens a socket, and remembers the first address tried for error messages.
 curl_socket_t on_open_socket(void* user, curlsocktype, curl_sockaddr* address) {
   auto& exchange = *static_cast<Exchange*>(user);
   if (exchange.peer_address.empty()) exchange.peer_address = address_text(*address);

@@ -308,8 +308,8 @@ int Multi::on_timer(CURLM*, long milliseconds, void* user) {
   return 0;
 }
 
-// libcurl changes its mind several times per request, mostly to a later time. The timer stays as it
-// is then, and looks again when it expires.
+// libcurl changes its timeout several times per request, mostly to a later time. The timer isn't
+// reset for that, but checks the timeout again when it expires.
 void Multi::start_timer() {
   timer_.expires_at(act_at_);
   timer_.async_wait([weak = weak_from_this()](boost::system::error_code error) {

@@ -8,7 +8,7 @@
 namespace alloy::net {
 namespace {
 
-// libcurl has the same limit.
+// libcurl has the same limit for a header line.
 constexpr size_t head_line_bytes_max = 100 << 10;
 
 std::unexpected<Error> broken_answer(std::string_view why) {

@@ -12,7 +12,7 @@ namespace alloy::net {
 
 class Http1Answer {
  public:
-  // `receiver` must outlive it.
+  // `receiver` must outlive this object.
   explicit Http1Answer(Receiver& receiver) : receiver_(receiver) {}
 
   // Takes what has come from the front of `data`. The beginning of a line is left there until the

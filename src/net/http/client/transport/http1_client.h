@@ -18,7 +18,7 @@ namespace alloy::net {
 
 // Requests to equal servers share connections.
 struct Http1Server {
-  boost::asio::ip::tcp::endpoint address;  // Used without TLS; with TLS, the other fields are.
+  boost::asio::ip::tcp::endpoint address;  // Without TLS, this alone identifies the server.
   std::string name;
   std::shared_ptr<const TlsClientContext> tls;
 

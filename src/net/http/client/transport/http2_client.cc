@@ -144,7 +144,7 @@ Task<Result<SessionPointer>> SessionPool::get_session(std::shared_ptr<Origin> or
     origin->is_opening = true;
     auto opened = co_await open_session(exchange, url, until, stop);
     origin->is_opening = false;
-    // If only this request has run out of time, another one takes its turn.
+    // If only this request timed out, a waiting request tries to open the connection instead.
     const bool is_given_up = stop.stop_requested() || real_clock().steady() >= deadline;
     for (const auto& waiter : std::exchange(origin->waiters, {})) {
       if (!opened && !is_given_up) waiter->error = opened.error();

@@ -95,7 +95,7 @@ bool Http2ClientSession::receive_head(http2::Stream& stream) {
 }
 
 void Http2ClientSession::receive_data(http2::Stream& stream, std::string_view data) {
-  consume_connection(data.size());  // An answer that is held back doesn't hold up the others.
+  consume_connection(data.size());  // A paused stream mustn't block the connection.
   own(stream).take_data(data);
 }
 

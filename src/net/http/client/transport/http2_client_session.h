@@ -27,7 +27,7 @@ struct Http2Request : http2::Stream {
   std::optional<Error> broken;
   bool is_unprocessed = false;  // The server didn't process the request; a retry is safe.
   bool needs_http1 = false;     // The server wants the request again in HTTP/1.1.
-  bool follows_pause = false;   // The connection was idle before.
+  bool follows_pause = false;   // The request was sent on an idle connection.
   Event changed;                // Notified when the request is over.
 };
 
@@ -52,13 +52,13 @@ class Http2ClientSession final : public http2::Session {
   void begin(const std::shared_ptr<Http2Request>& request, std::span<const http2::Field> fields);
   // Lets the server send this much more of an answer.
   void confirm(const Http2Request& request, size_t size);
-  // Lets the server send more in advance, and most if the reader has no throttle.
+  // Enlarges the stream's flow-control window, most of all if the reader has no throttle.
   void widen_window(const Http2Request& request, const Throttle* throttle = nullptr);
   // Cancels what is left of a request, and lets go of a body that it has borrowed. If the server
   // has been silent all along, it has to answer a ping before it gets further requests.
   void end(Http2Request& request, const http2::Outgoing* borrowed = nullptr);
-  // What is sent to a machine that is gone, or through a firewall that has forgotten the
-  // connection, would otherwise be lost for minutes.
+  // Without a liveness check, requests to a dead machine, or through a firewall that has forgotten
+  // the connection, would hang for minutes.
   using Session::check_peer;
   // Takes no more requests, and closes when the last one is over.
   void retire() { is_retired_ = true; }

@@ -31,7 +31,7 @@ void RequestDeadlines::expire_due() {
   const MutexLock lock(mutex_);
   timer_expiry_ = TimePoint::max();
   const TimePoint now = TimePoint::clock::now();
-  // The request of an entry can't end meanwhile, because it needs the lock for that.
+  // The requests can't end during this loop, because ending takes the same lock.
   for (; !entries_.empty() && entries_.begin()->first <= now; entries_.erase(entries_.begin()))
     entries_.begin()->second->interrupt(KeptConnection::Interruption::deadline);
   if (!entries_.empty()) start_timer(entries_.begin()->first);

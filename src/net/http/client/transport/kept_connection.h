@@ -15,9 +15,9 @@ namespace alloy::net {
 
 class KeptConnection;
 
-// The deadlines of all requests of a client, with one timer. The timer keeps running for a request
-// that has ended, and looks again when it expires. So requests neither set it nor wake a thread.
-// From any thread.
+// Tracks the deadlines of all requests of a client with one timer. When a request ends, the timer
+// keeps running and rechecks on expiry, so requests neither set it nor wake a thread. The class is
+// thread-safe.
 class RequestDeadlines : public std::enable_shared_from_this<RequestDeadlines> {
  public:
   using TimePoint = boost::asio::steady_timer::time_point;
@@ -64,7 +64,7 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   // Reads what has arrived, without waiting. An end or an error is left for the next read().
   virtual size_t read_now(char* data, size_t size) = 0;
 
-  // Lets data collect for a while, and until there is some. Its packets wake no thread meanwhile.
+  // Sleeps for `duration`, and then until data arrives. Packets wake no thread during the sleep.
   virtual Task<> pause(Duration duration, StopToken stop) = 0;
 
   // Tells whether an idle connection is still open, and silent as it should be.
@@ -75,13 +75,13 @@ class KeptConnection : public std::enable_shared_from_this<KeptConnection> {
   TimePoint deadline() const { return deadline_; }
   void set_deadline(TimePoint deadline);
   bool is_expired() const { return is_expired_; }
-  // Fails after an interruption.
+  // Returns an error if the connection has been interrupted.
   Result<> check() const;
   static void remove_sent(size_t sent, std::string_view& head, std::string_view& body);
 
  private:
   virtual bool is_open_and_silent() = 0;
-  // Makes the wait in progress fail.
+  // Interrupts the I/O wait in progress, which then fails.
   virtual void cancel() = 0;
   void take(Interruption why);
 

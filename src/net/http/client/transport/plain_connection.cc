@@ -15,7 +15,7 @@ using boost::system::error_code;
 
 namespace {
 
-// The system makes room for this much during a pause.
+// The kernel buffers up to this many received bytes while reading is paused.
 constexpr int collected_bytes_max = 1 << 20;
 
 std::string peer_text(const PlainConnection::Endpoint& endpoint) {
@@ -49,7 +49,7 @@ Result<> PlainConnection::open_socket() {
   if (opened < 0)
     return fail(fmt::format("dial tcp {}: socket: {}", peer_text(peer_), errno_text(errno)));
   const int on = 1;
-  // The end of a large body doesn't wait until the server has confirmed the rest.
+  // With TCP_NODELAY, the end of a large body is sent without waiting for earlier acknowledgements.
   ::setsockopt(opened, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   keep_alive(opened);
   return adopt(opened);
@@ -117,7 +117,7 @@ Task<> PlainConnection::pause(Duration duration, StopToken stop) {
   socket_.set_option(asio::socket_base::receive_low_watermark(collected_bytes_max), ignored);
   co_await sleep_for(duration, std::move(stop));
   socket_.set_option(asio::socket_base::receive_low_watermark(1), ignored);
-  // Linux before 4.18 doesn't report what came meanwhile unless it is asked.
+  // Linux before 4.18 doesn't signal data that arrived during the sleep, so check for it.
   if (!check()) co_return;
   co_await socket_.async_wait(asio::socket_base::wait_read,
                               asio::redirect_error(asio::use_awaitable, ignored));

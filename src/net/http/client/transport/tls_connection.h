@@ -27,7 +27,7 @@ class TlsConnection final : public KeptConnection {
   void cancel() override;
   std::unexpected<Error> problem(std::string_view operation) const;
 
-  const Exchange* exchange_;  // This and `url_` are null once the connection is open.
+  const Exchange* exchange_;  // This pointer and `url_` are null once connected.
   const Url* url_;
   std::shared_ptr<SocketStream> stream_;
 };

@@ -21,7 +21,7 @@ inline constexpr uint8_t null = 0x05;
 inline constexpr uint8_t object_id = 0x06;
 inline constexpr uint8_t sequence = 0x30;
 
-// A tag, the length and the content.
+// Encodes a BER element: the tag, the length and the content.
 std::string write(uint8_t tag, std::string_view content);
 std::string write_integer(int64_t value);
 std::string write_object_id(const ObjectId& id);

@@ -43,7 +43,7 @@ class SnmpClient {
   explicit SnmpClient(SnmpOptions options) : options_(std::move(options)) {}
   Result<std::string> write(const SnmpPdu& pdu);
   Result<SnmpPdu> read(std::string_view message);
-  // Sends until something comes that belongs to the query.
+  // Sends the query, and repeats it until a matching response arrives.
   Task<Result<SnmpPdu>> exchange(SnmpPdu query, bool is_discovery);
   Task<Result<SnmpPdu>> wait(int32_t id);
 

@@ -17,7 +17,7 @@ struct SnmpVariable {
   ObjectId id;
   Kind kind = Kind::none;  // `none` if the agent has no such object, or no next one.
   double number = 0;
-  std::string bytes;  // IPv4 addresses are stored here too.
+  std::string bytes;  // The value of a string or an IPv4 address.
   ObjectId object;
 
   bool operator==(const SnmpVariable&) const = default;
@@ -36,7 +36,7 @@ struct SnmpPdu {
   Type type = Type::get;
   int32_t request_id = 0;
   int32_t error_status = 0;  // In a bulk request: the number of variables that aren't repeated.
-  int32_t error_index = 0;   // In a bulk request: the number of repetitions for the others.
+  int32_t error_index = 0;   // In a bulk request: SNMP's max-repetitions.
   std::vector<SnmpVariable> variables;
 };
 

@@ -40,7 +40,7 @@ const std::array digests = {
     SnmpUser::Digest{"SHA224", EVP_sha224, 16}, SnmpUser::Digest{"SHA256", EVP_sha256, 24},
     SnmpUser::Digest{"SHA384", EVP_sha384, 32}, SnmpUser::Digest{"SHA512", EVP_sha512, 48}};
 
-// DES is triple DES with three times the same key: that is still there where DES is not.
+// DES is done as triple DES with one key three times, since OpenSSL may lack plain DES.
 const std::array ciphers = {SnmpUser::Cipher{"DES", EVP_des_ede3_cbc, 16, true},
                             SnmpUser::Cipher{"AES", EVP_aes_128_cfb128, 16},
                             SnmpUser::Cipher{"AES192", EVP_aes_192_cfb128, 24},
@@ -204,7 +204,7 @@ Result<std::string> SnmpSecurity::write(const SnmpPdu& pdu) {
   }
   if (digest == nullptr) return envelope(pdu.request_id, flags, "", salt, data);
   flags |= flag_auth;
-  // Signed with zeros in the place of the signature.
+  // The signature is computed over the message with zeros in the signature field.
   const std::string zeros(digest->size, '\0');
   const std::string signature =
       sign(*digest, auth_key_, envelope(pdu.request_id, flags, zeros, salt, data));

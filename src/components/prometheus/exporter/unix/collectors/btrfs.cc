@@ -1,4 +1,4 @@
-// btrfs: how the space of its file systems is given out, and what their devices have seen.
+// The btrfs collector reports the space allocation of file systems, and their devices' statistics.
 #include <cerrno>
 #include <fcntl.h>
 #include <linux/btrfs.h>

@@ -1,4 +1,4 @@
-// The clock: time, and how well the kernel keeps it: timex.
+// The clock's collectors: `time`, and `timex`, which tells how accurately the kernel keeps it.
 #include <cerrno>
 #include <ctime>
 #include <sys/timex.h>

@@ -137,7 +137,7 @@ Result<> Cpu::add_info(Metrics& out) const {
   TRY(const std::string text, read_text(paths_.in_proc("cpuinfo")));
   const std::vector<Processor> processors = parse_processors(text);
   for (const Processor& processor : processors) {
-    // `other` is the key's name on ARM.
+    // Looks up a field of /proc/cpuinfo; `other` is its name on ARM.
     const auto value = [&](std::string_view key, std::string_view other = "") {
       auto found = processor.find(key);
       if (found == processor.end()) found = processor.find(other);

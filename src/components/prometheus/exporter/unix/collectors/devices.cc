@@ -8,7 +8,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-// A number in a file of sysfs, and the metric it is.
+// Maps a sysfs file that contains one number to a metric.
 struct CounterFile {
   std::string_view file;
   std::string_view name;
@@ -134,7 +134,7 @@ constexpr std::array<CounterFile, 10> tape_files = {{
      "The amount of time spent waiting for write requests to complete.", nanoseconds},
 }};
 
-// Decimal, or hexadecimal with 0x in front.
+// Reads a decimal number from a file, or a hexadecimal one that begins with 0x.
 std::optional<uint64_t> any_count(const std::string& path) {
   const auto text = read_attribute(path);
   if (!text) return std::nullopt;

@@ -10,7 +10,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-constexpr double sector_bytes = 512;  // Regardless of the device's real sector size.
+constexpr double sector_bytes = 512;  // The kernel's unit, whatever the real sector size.
 constexpr double milliseconds = 1e-3;
 
 struct Column {
@@ -83,7 +83,7 @@ class Diskstats final : public Collector {
   }
 
  private:
-  // Lines such as "E:ID_MODEL=…".
+  // Reads a device's udev properties from lines such as "E:ID_MODEL=…".
   Properties read_properties(std::string_view major, std::string_view minor) const {
     Properties properties;
     const auto text = read_file(paths_.in_udev(fmt::format("b{}:{}", major, minor)));

@@ -82,7 +82,7 @@ std::string statistic_name(std::string_view key) {
   return name;
 }
 
-// Asks the kernel about devices.
+// Queries network devices through the ethtool ioctl.
 class EthtoolSocket {
  public:
   // `request` starts with its command, and is filled in.

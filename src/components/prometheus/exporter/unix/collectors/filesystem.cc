@@ -1,4 +1,4 @@
-// filesystem: how full what is mounted is.
+// The filesystem collector reports how full the mounted file systems are.
 #include <set>
 
 #include "components/prometheus/exporter/unix/collectors/all.h"

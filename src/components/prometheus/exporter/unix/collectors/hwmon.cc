@@ -42,7 +42,7 @@ bool is_sensor_type(std::string_view type) {
   return std::ranges::find(types, type) != types.end();
 }
 
-// In lower case, with underscores for what a name can't have, and none at the ends.
+// Returns the text in lower case, with "_" for invalid characters and no "_" at the ends.
 std::string clean_name(std::string_view text) {
   std::string name;
   for (char c : text) {
@@ -53,7 +53,7 @@ std::string clean_name(std::string_view text) {
   return std::string(trim(name, "_"));
 }
 
-using Sensor = std::map<std::string, std::string>;  // Values by property.
+using Sensor = std::map<std::string, std::string>;  // Maps a sensor's properties to their values.
 using Sensors = std::map<std::string, Sensor>;  // The key is the type and number, such as "temp1".
 
 void read_sensors(const std::string& folder, Sensors& sensors) {

@@ -32,7 +32,7 @@ std::string_view leading_version(std::string_view text) {
 
 class Dmi final : public Collector {
  public:
-  // The values only change when the machine restarts.
+  // The DMI values are read once, since they only change when the machine restarts.
   static Result<std::unique_ptr<Dmi>> create(const CollectorOptions& options) {
     static constexpr std::array<std::pair<std::string_view, std::string_view>, 20> attributes = {{
         {"bios_date", "bios_date"},

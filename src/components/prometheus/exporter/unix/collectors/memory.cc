@@ -8,7 +8,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-// "Active_anon" for "Active(anon)".
+// Turns "Active(anon)" into "Active_anon".
 std::string without_brackets(std::string_view key) {
   std::string name;
   for (const char c : key) {

@@ -90,7 +90,7 @@ constexpr std::array<OperationCount, 8> operation_counts = {{
 struct TransportCount {
   std::string_view name;
   std::string_view help;
-  int tcp_place;  // The position in a TCP line. UDP lacks connections and idle time.
+  int tcp_place;  // The field's position for TCP. UDP lines lack connections and idle time.
   Kind kind = Kind::counter;
 };
 constexpr std::array<TransportCount, 10> transport_counts = {{
@@ -113,7 +113,7 @@ constexpr std::array<TransportCount, 10> transport_counts = {{
     {"pending_queue_total", "Total number of items added to the RPC transmission pending queue.",
      12},
 }};
-// UDP has the fields from here on, three places earlier.
+// UDP statistics lack three earlier fields, so from this field on their index is lower by 3.
 constexpr int first_without_connection = 5;
 
 struct NfsMount {

@@ -23,7 +23,7 @@ Result<Lines> read_lines(const std::string& path) {
   return lines;
 }
 
-// In the order of the kernel. An empty name is not shown.
+// The NFS methods in the order of the kernel's counters. One with an empty name gets no metric.
 constexpr auto v2_methods = std::to_array<std::string_view>(
     {"Null", "GetAttr", "SetAttr", "Root", "Lookup", "ReadLink", "Read", "WrCache", "Write",
      "Create", "Remove", "Rename", "Link", "SymLink", "MkDir", "RmDir", "ReadDir", "FsStat"});
@@ -137,7 +137,7 @@ struct Methods {
   std::span<const std::string_view> names;
 };
 
-// The first number says how many follow; what the kernel does not have yet is 0.
+// A line's first number is the count of the rest. Counters that the kernel lacks are 0.
 void add_methods(const Lines& lines, const Methods& methods, std::string_view family,
                  std::string_view help, Metrics& out) {
   const auto found = lines.find(methods.line);

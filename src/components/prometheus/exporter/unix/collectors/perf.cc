@@ -184,7 +184,7 @@ class Perf final : public Collector {
     return {};
   }
 
-  // Machines differ in what they count: it fails only if there is nothing of a kind.
+  // CPUs support different events, so this only fails if no event of this type can be counted.
   Result<> add_events(uint32_t type, std::span<const Event> events,
                       const std::vector<std::string>& wanted) {
     for (const std::string& name : wanted) {

@@ -151,7 +151,7 @@ Result<> collect_thermal_zone(const Paths& paths, Metrics& out) {
 Result<> collect_rapl(const Paths& paths, Metrics& out) {
   const std::string folder = paths.in_sys("class/powercap");
   TRY(const auto names, entries_or_no_data(folder));
-  // Zones of one name are numbered where they do not say which they are ("package-0").
+  // RAPL zones with the same name are numbered, unless the name has an index ("package-0").
   std::map<std::string, size_t> counts;
   for (const std::string& entry : names) {
     const std::string zone = Paths::join(folder, entry);

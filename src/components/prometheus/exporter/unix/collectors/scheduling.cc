@@ -10,7 +10,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-// Seconds behind "some" or "full" in a line such as "some avg10=0.00 … total=8", in µs.
+// Returns the "some" or "full" stall time in seconds from a line like "some … total=8" (in µs).
 std::optional<double> stalled_seconds(std::string_view text, std::string_view kind) {
   std::optional<double> seconds;
   for_each_line(text, [&](std::string_view line) {

@@ -181,13 +181,13 @@ class Runit final : public Collector {
   }
 
  private:
-  // supervise/status: when it changed (TAI64N), its process, whether paused, what is wanted, …,
-  // and its state.
+  // Reads supervise/status, which has the time of the last change (TAI64N), the process id, a pause
+  // flag, the wanted state and the actual state.
   static void add_service(const std::string& name, const std::string& folder, Metrics& out) {
     constexpr size_t status_size = 20;
     constexpr size_t wanted_at = 17;
     constexpr size_t state_at = 19;
-    constexpr uint64_t tai_of_1970 = 4611686018427387914;  // 2^62 plus ten leap seconds.
+    constexpr uint64_t tai_of_1970 = 4611686018427387914;  // TAI64: 2^62 plus ten leap seconds.
     const auto status = read_file(folder + "/supervise/status");
     if (!status || status->size() != status_size) return;
     uint64_t changed = 0;

@@ -34,7 +34,7 @@ void add_socket_counts(std::string_view text, bool is_ipv6, Metrics& out) {
   });
 }
 
-// Nothing if the kernel has no such protocol.
+// Returns nothing if the file is missing, as it is for a protocol that the kernel lacks.
 Result<std::optional<std::string>> read_optional(const std::string& path) {
   auto text = read_file(path);
   if (text) return std::optional(*std::move(text));
@@ -98,7 +98,7 @@ Result<> collect_softnet(const Paths& paths, Metrics& out) {
     const auto value = [&](size_t place) {
       return place < parts.size() ? to_hexadecimal(parts[place]).value_or(0) : 0;
     };
-    // Old kernels do not say which CPU it is.
+    // Old kernels have no CPU column, so the line's number is used.
     const std::string cpu = fmt::format(
         "{}", parts.size() > cpu_column ? value(cpu_column) : static_cast<uint64_t>(line_number));
     ++line_number;

@@ -12,7 +12,7 @@ namespace {
 // A kernel parameter, configured in the form "net.ipv4.tcp_rmem:min,default,max".
 struct Parameter {
   std::string name;
-  std::vector<std::string> keys;  // Names for its values, if it has several.
+  std::vector<std::string> keys;  // Names for the parameter's values, if it has several.
   bool is_numeric = true;
 
   static Parameter parse(std::string_view text, bool is_numeric) {

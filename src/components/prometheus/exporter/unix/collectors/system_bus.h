@@ -34,8 +34,8 @@ class SystemBus {
   // Reads a value of the type 't' (64 bits), 'u' (32 bits) or 'b'.
   Result<uint64_t> read_number(const BusObject& object, const char* property, char type) const;
 
-  // Calls a method without arguments that answers a list of structs. `types` are those of a struct,
-  // of 's', 'o' and 'u'; numbers come as text too.
+  // Calls a D-Bus method without arguments that returns a list of structs. `types` has a letter
+  // ('s', 'o' or 'u') per struct member. Numbers are returned as text too.
   Result<std::vector<std::vector<std::string>>> list(const BusObject& object, const char* method,
                                                      const char* types) const;
 

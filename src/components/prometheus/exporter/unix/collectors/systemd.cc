@@ -200,7 +200,7 @@ Result<> collect_logind(const Paths&, Metrics& out) {
   }
   std::vector<std::string> seat_names;
   for (const auto& seat : seats) seat_names.push_back(seat[0]);
-  seat_names.emplace_back();  // The entry for remote sessions.
+  seat_names.emplace_back();  // Remote sessions have no seat.
   for (const std::string& seat : seat_names) {
     for (const std::string_view remote : {"true", "false"}) {
       for (const std::string_view type : types) {

@@ -33,7 +33,7 @@ Attributes read_nested(Bytes bytes) {
   return found;
 }
 
-// A number of whatever size the attribute has; nothing if it isn't there.
+// Returns a netlink attribute as a number, or nothing if it is missing or too short.
 template <class T>
 std::optional<T> number_of(const Attributes& attributes, uint16_t type) {
   const auto found = attributes.find(type);
@@ -78,7 +78,7 @@ std::optional<uint16_t> find_family() {
   return listed ? family : std::nullopt;
 }
 
-// Lists something, of one interface if `index` is not zero.
+// Requests a netlink dump, for one interface if `index` isn't 0, and calls `each` per entry.
 Result<> list(uint16_t family, uint8_t command, uint32_t index,
               const std::function<void(const Attributes&)>& each) {
   struct {

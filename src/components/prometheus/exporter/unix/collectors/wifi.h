@@ -9,7 +9,7 @@
 
 namespace alloy::prometheus::exporter_unix {
 
-// An interface's own station in a network that it has joined.
+// A Wi-Fi network that an interface has joined.
 struct WifiNetwork {
   std::string bssid;  // A MAC address such as "02:00:00:00:00:01".
   std::string ssid;
@@ -18,7 +18,7 @@ struct WifiNetwork {
 
 // Parses a scan result's attribute. Returns nothing if the interface hasn't joined that network.
 std::optional<WifiNetwork> read_wifi_network(std::span<const char> attribute);
-// Adds the metrics of a station, from its attribute.
+// Adds the metrics of a Wi-Fi station from its netlink attribute.
 void add_wifi_station(const std::string& device, const std::string& address,
                       std::span<const char> attribute, Metrics& out);
 

@@ -8,7 +8,7 @@
 namespace alloy::prometheus::exporter_unix {
 namespace {
 
-// A number in the line that starts with `line`.
+// Describes one number on the statistics line that starts with `line`.
 struct Statistic {
   std::string_view line;
   size_t place;
