@@ -2,7 +2,9 @@
 // telemetry.
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 
 #include "base/log.h"
 #include "components/otelcol/shared/exporting/request_sender.h"
@@ -50,6 +52,9 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     bool has_waiting_sources = false;
     bool withholds = false;  // The next components learn which destinations must not get a record.
     uint64_t destination = 0;  // The exporter's id, from outgoing::number_of().
+    // Tells whether an exporter's destination has taken the place of another pipeline's. It returns
+    // nothing during a load.
+    std::function<std::optional<bool>()> has_changed_pipeline = nullptr;
   };
   explicit RequestTransport(Options options);
 
