@@ -157,6 +157,13 @@ class Program {
                                          return controller_->has_component(id) ||
                                                 remote_controller_->has_component(id);
                                        },
+                                   .has_module =
+                                       [this](const std::string& id) {
+                                         auto found = controller_->list_components(id);
+                                         if (!found)
+                                           found = remote_controller_->list_components(id);
+                                         return found && !found->empty();
+                                       },
                                    .stored = stored_data_,
                                    .clock = real_clock(),
                                    .logger = logger_.with({{"service", "storage"}}),

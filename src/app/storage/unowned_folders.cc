@@ -84,6 +84,10 @@ void UnownedFolders::look() {
     if (unowned.is_empty && options_.clock.steady() - unowned.since >= owner_may_come &&
         !options_.has_component(folder) && remove_component_folder(options_.storage_path, folder))
       continue;
+    if (!unowned.is_removed && folder.contains('/') && is_removed(folder)) {
+      std::ofstream(std::filesystem::path(path_of(folder)) / unowned_mark) << removal_note;
+      unowned.is_removed = true;
+    }
     waiting_items += unowned.waiting_items;
     found.emplace(folder, unowned);
   }
@@ -104,7 +108,7 @@ UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {
   }
   unowned.waiting_items = contents->waiting_items;
   unowned.is_empty = contents->is_empty();
-  const std::ofstream mark(std::filesystem::path(path) / unowned_mark);
+  const std::ofstream mark(std::filesystem::path(path) / unowned_mark, std::ios::app);
   // The queue has already logged the backlog of a removed destination when it moved it here.
   const bool is_told = folder.contains(outgoing::removed_output_mark) && !is_first_look_;
   if (contents->waiting_items > 0 && !is_told) {
@@ -114,6 +118,19 @@ UnownedFolders::Unowned UnownedFolders::report(const std::string& folder) {
         {{"folder", path}, {"items", contents->waiting_items}, {"bytes", contents->bytes}});
   }
   return unowned;
+}
+
+// Tells whether a missing component, or a module around it, is no longer in the configuration. It
+// may also be missing because its module is switched off or hasn't come yet.
+bool UnownedFolders::is_removed(std::string id) const {
+  while (options_.has_module && !options_.has_component(id)) {
+    const size_t slash = id.rfind('/');
+    if (is_late_module(std::string_view(id).substr(slash + 1))) return false;
+    if (slash == std::string::npos) return true;
+    id.resize(slash);
+    if (options_.has_module(id)) return true;
+  }
+  return false;
 }
 
 std::string UnownedFolders::path_of(const std::string& folder) const {

@@ -24,6 +24,8 @@ class UnownedFolders {
     std::string storage_path;
     // Tells whether a component with this global id exists. It is called on any thread.
     std::function<bool(const std::string& id)> has_component;
+    // Tells whether a module with this id has been loaded and has components. It may be null.
+    std::function<bool(const std::string& id)> has_module = nullptr;
     outgoing::StoredData& stored;
     Clock& clock;
     Logger logger;
@@ -45,9 +47,11 @@ class UnownedFolders {
     uint64_t stamp = 0;  // Changes when the folder does; see folder_stamp().
     uint64_t waiting_items = 0;
     bool is_empty = false;
+    bool is_removed = false;
   };
 
   Unowned report(const std::string& folder);
+  bool is_removed(std::string id) const;
   std::string path_of(const std::string& folder) const;
 
   const Options options_;

@@ -16,10 +16,13 @@ bool has_been_unowned(const QueueContext& context, const std::string& component_
 
 }  // namespace
 
-// A folder also has no owner while its component's module is disabled or not loaded yet, so only
-// outside of modules does that prove a removal.
+// The folder of a component in a module is also without an owner while that module is switched off
+// or hasn't come yet, so there the mark alone proves no removal.
 bool was_removed(const QueueContext& context, const QueuePlace& place) {
-  return !context.component_id.contains('/') && has_been_unowned(context, place.component);
+  if (!context.component_id.contains('/')) return has_been_unowned(context, place.component);
+  const auto mark = context.files->open(place.component + "/" + std::string(unowned_mark),
+                                        queue::OpenMode::read_only);
+  return mark && (*mark)->size() == removal_note.size();
 }
 
 std::vector<std::vector<size_t>> find_heirs_after_removal(const std::vector<std::string>& former,

@@ -9,8 +9,8 @@
 
 namespace alloy::outgoing {
 
-// Tells whether the folder is that of a component which an earlier load has removed. It is always
-// false in a module, where that can't be known.
+// Tells whether the folder is that of a component which an earlier load has removed. An item of a
+// foreach that is missing doesn't count, since it may only be late.
 bool was_removed(const QueueContext& context, const QueuePlace& place);
 
 // A component that reuses a removed one's label may serve another customer. So it only inherits

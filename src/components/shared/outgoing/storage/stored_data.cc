@@ -7,15 +7,12 @@
 #include <utility>
 
 #include "base/text.h"
+#include "components/shared/outgoing/storage/queue_store.h"
 #include "components/shared/outgoing/storage/served_by.h"
+#include "services/unowned_mark.h"
 
 namespace alloy::outgoing {
 namespace {
-
-// These modules may load long after the start, so their folders must be kept for them.
-bool is_late_module(std::string_view name) {
-  return name == "remotecfg" || name.starts_with("foreach_");
-}
 
 std::string_view last_part_of(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
@@ -58,6 +55,11 @@ std::set<std::string> logins_in(const std::vector<std::string>& keys) {
     for (const DestinationIdentity& each : destinations_of_reader(key))
       if (!each.address.empty()) logins.insert(login_of(each));
   return logins;
+}
+
+bool was_in_last_run(const std::string& component_folder) {
+  return !component_folder.contains(removed_output_mark) &&
+         queue::real_file_system().is_missing(component_folder + "/" + std::string(unowned_mark));
 }
 
 }  // namespace
@@ -186,6 +188,26 @@ void StoredData::begin_load() {
 void StoredData::end_load() {
   const SerialLock ending(loads_mutex_);
   if (loads_ > 1) return void(--loads_);
+  if (!has_loaded_) {
+    // The writers that the first load lacks were in use before it too, and only their folders tell.
+    std::set<std::string> folders;
+    for (const std::shared_ptr<Claim>& claim : live_claims()) {
+      MutexLock lock(mutex_);
+      if (claim->logins_.empty() || !claim->keys_before_load_ ||
+          claim->keys_before_load_->empty() ||
+          logins_in(*claim->keys_before_load_) == claim->logins_)
+        continue;
+      const QueuePlace place = claim->place_;
+      lock.unlock();
+      for (std::string& relative : relatives_of(place.component))
+        if (was_in_last_run(relative)) folders.insert(QueuePlace{relative, place.inner}.own());
+    }
+    const MutexLock lock(mutex_);
+    for (const std::string& folder : folders)
+      if (!claims_.contains(folder))
+        logins_before_load_.merge(
+            logins_in(QueueStore::peek_reader_keys(queue::real_file_system(), folder)));
+  }
   has_loaded_ = true;
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
