@@ -18,6 +18,16 @@ constexpr Duration offer_pause_min = 10ms;
 constexpr Duration offer_pause_max = 1s;
 constexpr Duration answer_time = 50ms;
 
+// Tells whether a route with another address or token is that of another customer, and no moved
+// backend. The evidence for that may be gone at a later start, so the first verdict stands.
+bool is_of_other_customer(const outgoing::StoredData* stored, const std::string& route,
+                          const std::string& owner, bool was_set_aside) {
+  if (stored == nullptr || outgoing::is_served_by(owner, {&route, 1})) return false;
+  if (was_set_aside) return !outgoing::is_served_by(route, {&owner, 1});
+  return stored->changes_pipeline(outgoing::destinations_of_reader(owner),
+                                  outgoing::destinations_of_reader(route));
+}
+
 }  // namespace
 
 // An attempt to pass on a batch.
@@ -25,6 +35,7 @@ struct Forwarder::Attempt {
   std::weak_ptr<Delivery> delivery;
   std::shared_ptr<const CrashNote> note;  // Only set for a batch from a file.
   std::string owner;                      // The key of the route that the batch was sent on.
+  bool was_set_aside = false;
   Event settled;
   Mutex mutex;
   std::optional<Delivery::Settlement> settlement GUARDED_BY(mutex);
@@ -273,6 +284,7 @@ bool Forwarder::read_held(uint64_t number, Attempt& attempt, LogBatchBuilder& li
   const Result<> read = attempt.watch([&] -> Result<> {
     TRY(incoming::HeldFiles::Batch batch, std::move(held));
     attempt.owner = std::move(batch.owner);
+    attempt.was_set_aside = batch.was_set_aside;
     return read_held_batch(batch.bytes, store_, lines);
   });
   if (read) return true;
@@ -325,8 +337,16 @@ Task<> Forwarder::deliver_held(std::shared_ptr<Forwarder> self, uint64_t number,
   batch.is_stored = true;
   batch.delivery->mark_stored();
   Backoff backoff(offer_pause_min, offer_pause_max);
-  while (!outgoing::has_replacement({attempt->owner}, {self->route_.key()})) {
-    Result<> result = attempt->watch([&] { return self->route_.pass(attempt->owner, batch); });
+  while (true) {
+    // Until the end of a load, a pipeline that moves to another one's backend looks like a swap.
+    const bool is_loading = self->stored_ != nullptr && self->stored_->is_loading();
+    const std::string route = self->route_.key();
+    const bool is_foreign =
+        is_of_other_customer(self->stored_, route, attempt->owner, attempt->was_set_aside);
+    if (outgoing::has_replacement({attempt->owner}, {route}) || (is_foreign && !is_loading)) break;
+    Result<> result =
+        is_foreign ? fail("the destination is changing", ErrorKind::full)
+                   : attempt->watch([&] { return self->route_.pass(attempt->owner, batch); });
     if (!result && result.error().kind() == ErrorKind::invalid)
       result = self->refuse_for_good(*batch.delivery, result.error());
     if (result) co_return;

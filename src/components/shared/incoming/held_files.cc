@@ -18,6 +18,9 @@ constexpr std::string_view unfinished = ".new";
 // A file begins with this mark, the owner and a zero byte. Files of earlier releases begin with a
 // checksum.
 constexpr std::string_view owner_mark = "held for ";
+// This overwrites that mark when the batch is set aside.
+constexpr std::string_view set_aside_mark = "kept for ";
+static_assert(set_aside_mark.size() == owner_mark.size());
 
 }  // namespace
 
@@ -122,14 +125,17 @@ Result<> HeldFiles::sync() {
 Result<HeldFiles::Batch> HeldFiles::read(uint64_t number) const {
   TRY(std::string bytes, read_file(path(number), bytes_max_));
   const size_t end = bytes.find('\0');
-  if (!bytes.starts_with(owner_mark) || end == std::string::npos)
+  const bool was_set_aside = bytes.starts_with(set_aside_mark);
+  if (!(was_set_aside || bytes.starts_with(owner_mark)) || end == std::string::npos)
     return Batch{.bytes = std::move(bytes)};
   std::string owner = bytes.substr(owner_mark.size(), end - owner_mark.size());
-  return Batch{std::move(owner), std::move(bytes.erase(0, end + 1))};
+  return Batch{std::move(owner), std::move(bytes.erase(0, end + 1)), was_set_aside};
 }
 
 Result<std::string> HeldFiles::set_aside(uint64_t number) {
   const outgoing::QueuePlace place = place_without_owner();
+  TRY(const auto file, queue::real_file_system().open(path(number), queue::OpenMode::read_write));
+  TRY(file->write_at(0, {&set_aside_mark, 1}));
   TRY(make_private_folder(place.own()));
   if (::rename(path(number).c_str(), (place.own() + "/" + std::to_string(number)).c_str()) != 0)
     return std::unexpected(Error::from_errno("move " + path(number)));

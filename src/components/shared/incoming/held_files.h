@@ -30,6 +30,7 @@ class HeldFiles {
   struct Batch {
     std::string owner;  // The destination's LineRoute::key(); empty allows any.
     std::string bytes;
+    bool was_set_aside = false;
   };
 
   // Returns the numbers of the batches that an earlier process has left, and must be called first.
