@@ -244,7 +244,7 @@ void Scrape::follow_destinations() {
   const bool is_settled = !stored->is_loading();
   outgoing::OutputIdentity present = route_.destinations();
   if (outgoing::find_replaced(destinations_, present, stored) != outgoing::Replaced::none)
-    targets_.silence_former_targets();
+    targets_.silence_former_series();
   if (!is_settled) return;
   destinations_ = std::move(present);
   destinations_version_ = version;

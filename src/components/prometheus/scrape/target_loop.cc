@@ -259,6 +259,10 @@ Task<> TargetLoop::scrape() {
   auto body = environment_.buffers.bodies.borrow();
   Fetched fetched = co_await fetch(held, &*body);
   if (is_stopped() || is_silent()) co_return;
+  if (has_new_tenant_.exchange(false)) {
+    give_up_series();
+    if (now.target.url != current()->target.url) co_return;  // It is the former tenant's page.
+  }
   // Memory may have run out while this page was on its way.
   ScrapeGate* const gate = environment_.gate;
   if (fetched.lacks_memory || (gate != nullptr && gate->must_give_way(turn_))) {
@@ -414,6 +418,7 @@ void TargetLoop::report_failure(const Current& now, const std::string& error) {
 // bit over two intervals, because the target may come back or move to another node.
 void TargetLoop::mark_gone() {
   is_marked_ = true;
+  if (has_new_tenant_) return;
   const Duration ago = environment_.clock.steady() - next_;
   const int64_t time_ms = to_unix_milliseconds(environment_.clock.wall() - ago);
   auto scratch = environment_.buffers.scratches.borrow();

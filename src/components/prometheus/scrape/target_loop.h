@@ -1,6 +1,7 @@
 // Scrapes one target, again and again.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -99,6 +100,8 @@ class TargetLoop {
   void end(Ending ending);
   bool is_handed_over() const;
   bool is_silent() const;
+  // The series that the target has had so far end without markers.
+  void note_new_tenant() { has_new_tenant_ = true; }
   // Cancels a scrape that is still waiting to begin.
   void interrupt();
   TargetStatus status() const;
@@ -168,6 +171,7 @@ class TargetLoop {
   bool has_succeeded_ = false;
   bool is_gone_ = false;    // If set, the series get staleness markers at the next interval.
   bool is_marked_ = false;  // Set once the series have been marked as stale.
+  std::atomic<bool> has_new_tenant_ = false;
 
   mutable Mutex mutex_;
   std::shared_ptr<const Current> current_ GUARDED_BY(mutex_);

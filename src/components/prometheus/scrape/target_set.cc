@@ -217,7 +217,11 @@ SteadyTime TargetSet::look_after_waiting() {
   return room_.look_after_waiting(environment_.clock, size(), interval, pass, count_missed);
 }
 
-void TargetSet::silence_former_targets() {
+void TargetSet::silence_former_series() {
+  {
+    const MutexLock lock(mutex_);
+    for (const auto& [key, loop] : loops_) loop->note_new_tenant();
+  }
   bool has_changed = false;
   for (const auto& [place, loop] : ending_) {
     if (loop->is_handed_over() || loop->is_silent()) continue;

@@ -33,8 +33,9 @@ class TargetSet final : private ScrapeSource {
               const TargetDefaults& defaults, std::shared_ptr<const LoopSettings> settings,
               size_t target_limit, const TargetList& moved);
 
-  // Stops removed targets from passing on any more data. Call it on the component's strand.
-  void silence_former_targets();
+  // Keeps earlier series from a new tenant: targets that are gone pass nothing on any more, and the
+  // others send no markers for their last scrape. Call it on the component's strand.
+  void silence_former_series();
 
   // A callback that runs whenever the target set wakes up. It returns the time of its next call.
   using Look = std::function<SteadyTime()>;
