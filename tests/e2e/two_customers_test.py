@@ -1,6 +1,9 @@
 """Two pipelines swap their labels, or one takes the label of the other. Nothing of a customer may reach the other one."""
+import collections
 import contextlib
+import gzip
 import http.client
+import re
 import subprocess
 import unittest
 
@@ -30,6 +33,56 @@ class OnlyTheAddressDiffers(StoreStory):
         clients["b"].send(ITEMS, "blue")
         self.reload(config("yx"))
         self.check_arrivals({site: client.acknowledged for site, client in clients.items()})
+
+    def kill_with_held_lines(self):
+        """Returns the clients, and a function that gives the sources, stages and writers of their sites to labels."""
+        clients = {site: Client("api") for site in "ab"}
+
+        def config(wait="20ms", **site_of_label):
+            stage = f'stage.multiline {{\nfirstline = "."\nmax_wait_time = "{wait}"\n}}\n'
+            return "".join(re.sub(r"port_\d+", label, clients[site[0]].receiver(f"loki.process.{label}"))
+                           + block("loki.process", label, f"{stage}forward_to = [{LOKI}.{label}.receiver]")
+                           + block(LOKI, label, endpoint(LOKI, self.backend.url(site))) for label, site in site_of_label.items())
+        self.backend.status = 200
+        self.start(config("1h", x="a", y="b"))
+        clients["a"].send(1, "red")
+        clients["b"].send(1, "blue")
+        self.alloy.kill()
+        return clients, config
+
+    def start_again(self, config):
+        self.alloy.config_path.write_text(config)
+        self.alloy.start()
+
+    def await_held_lines(self, sources):
+        eventually(lambda: self.backend.taken or self.alloy.log().count("no other gets the lines that were held") == sources)
+
+    def test_lines_that_were_held_at_a_kill_stay_away_from_a_customer_who_takes_the_label(self):
+        _, config = self.kill_with_held_lines()
+        self.start_again(config(x="b"))
+        self.await_held_lines(1)
+        self.check_arrivals({})
+
+    def test_lines_that_were_held_at_a_kill_wait_for_their_customer(self):
+        clients, config = self.kill_with_held_lines()
+        self.start_again(config(x="b", y="a"))
+        self.await_held_lines(2)
+        self.assertFalse(self.backend.taken)
+        # At the second of these starts, nothing tells any more that a and b are two customers.
+        self.restart(config(x="b"))
+        self.restart(config(x="b"))
+        self.restart(config(x="a", y="b"))
+        self.check_arrivals({site: client.acknowledged for site, client in clients.items()})
+
+    def test_lines_that_were_held_at_a_kill_follow_a_backend_that_moves(self):
+        clients, config = self.kill_with_held_lines()
+        self.start_again(config(x="a_moved", y="b"))
+        self.check_arrivals({"a_moved": clients["a"].acknowledged, "b": clients["b"].acknowledged})
+
+    def test_lines_that_were_held_at_a_kill_follow_to_a_backend_that_another_pipeline_has_reached_first(self):
+        clients, config = self.kill_with_held_lines()
+        self.start_again(config(x="a", y="b").replace(self.backend.url("a"), self.backend.url("b")))
+        self.check_arrivals({"b": sorted(clients["a"].acknowledged + clients["b"].acknowledged)}, unordered=["b"])
 
     def start_sampling(self, exporter_to=None):
         """Returns the clients, and a function that gives the pipelines of their sites to labels."""
@@ -81,6 +134,71 @@ class OnlyTheAddressDiffers(StoreStory):
         self.reload(config(x="a", y="b").replace(self.backend.url("a"), self.backend.url("moved")))
         self.assertEqual(self.alloy.metric_sum("otelcol_processor_tail_sampling_sampling_traces_on_memory"), 2 * ITEMS)
         self.check_traces({"moved": clients["a"], "b": clients["b"]})
+
+    def start_without_queues(self):
+        """Returns the clients, and a function that gives the pipelines of their sites to labels. Each exporter is retrying a request."""
+        clients = {site: Client("spans") for site in "ab"}
+
+        def config(**site_of_label):
+            return "".join(clients[site[0]].receiver(f"{BATCH}.{label}") + processor(BATCH, label, "spans", [f"{EXPORTER}.{label}"])
+                           + exporter(label, self.backend.url(site), "enabled = false") for label, site in site_of_label.items())
+        self.start(config(x="a", y="b"))
+        clients["a"].send(ITEMS, "red")
+        clients["b"].send(ITEMS, "blue")
+        eventually(lambda: {site for site, _ in self.backend.failures} == set(clients))
+        return clients, config
+
+    def test_requests_of_exporters_without_a_queue_stay_with_their_customer(self):
+        clients, config = self.start_without_queues()
+        self.reload(config(x="b", y="a"))
+        self.check_requests({site: client.acknowledged for site, client in clients.items()})
+
+    def test_requests_of_an_exporter_without_a_queue_follow_a_backend_that_moves(self):
+        clients, config = self.start_without_queues()
+        self.reload(config(x="a_moved", y="b"))
+        self.check_requests({"a_moved": clients["a"].acknowledged, "b": clients["b"].acknowledged})
+
+    def start_scraping_without_queues(self):
+        """Returns the (site, customer, scrape) of all attempts, and a function that gives customers and their sites to labels."""
+        attempts, scrapes = set(), collections.Counter()
+
+        class Both(Quiet):
+            def do_GET(self):
+                scrapes[self.path] += 1
+                self.answer(200, f'orders{{mark="<{self.path[1:]}{scrapes[self.path]}>"}} 1\n'.encode())
+
+            def do_POST(self):
+                body = gzip.decompress(self.rfile.read(int(self.headers["Content-Length"]))).decode(errors="replace")
+                attempts.update((self.path[1], *mark) for mark in re.findall(r"<([ab])(\d+)>", body))
+                self.answer(503, b"")
+        server = self.enter(Server(Both))
+
+        def config(**pipelines):
+            return "".join(
+                block("prometheus.scrape", customer, f'targets = [{{__address__ = "{server.address}", __metrics_path__ = "/{customer}"}}]\n'
+                      f'scrape_interval = "300ms"\nscrape_timeout = "300ms"\nforward_to = [otelcol.receiver.prometheus.{customer}.receiver]')
+                + block("otelcol.receiver.prometheus", customer, f"output {{ metrics = [{EXPORTER}.{label}.input] }}")
+                + exporter(label, f"http://{server.address}/{site}", "enabled = false") for label, (customer, site) in pipelines.items())
+        self.start(config(x="aa", y="bb"))
+        self.addCleanup(self.alloy.kill)
+        eventually(lambda: {site for site, _, _ in set(attempts)} == {"a", "b"})
+        return attempts, config
+
+    def test_scrapes_that_wait_without_a_queue_stay_away_from_the_other_customer(self):
+        attempts, config = self.start_scraping_without_queues()
+        self.reload(config(x="bb", y="aa"))
+        strays = lambda: [attempt for attempt in set(attempts) if attempt[0] != attempt[1]]
+        eventually(lambda: strays() or all(self.flow("lost_total", f"{EXPORTER}.{label}") for label in "xy"))
+        self.assertEqual(strays(), [])
+
+    def test_scrapes_that_wait_without_a_queue_follow_to_a_backend_that_another_pipeline_has_reached_first(self):
+        attempts, config = self.start_scraping_without_queues()
+        waiting = {("b", customer, scrape) for _, customer, scrape in set(attempts)}
+        self.reload(config(x="ab", y="bb"))
+        eventually(lambda: waiting <= set(attempts))
+
+    def check_requests(self, expected):
+        self.assertEqual(self.check_arrivals(expected, unordered=expected), 0)
 
     def test_the_backlog_of_a_removed_customer_stays_behind_as_the_plan_says(self):
         # During an outage, a client of profiles waits for its answer, and tail sampling refuses spans.
@@ -140,6 +258,43 @@ class OnlyTheAddressDiffers(StoreStory):
         self.assertEqual([(folder.split("-removed-")[0], "-removed-" in folder, items) for folder, items in self.listed().items()],
                          [(f"{LOKI}.one", True, ITEMS)])
         self.check_arrivals({})
+
+    def leave_backlog_in_module(self):
+        """Returns a client, and a function that makes a module with its writer for a site, or without one."""
+        client = Client("api")
+
+        def config(site, instance='team "red" { }'):
+            pipeline = client.receiver(f"{LOKI}.one") + block(LOKI, "one", endpoint(LOKI, self.backend.url(site))) if site else ""
+            return block("declare", "team", pipeline + block("loki.echo", "stays", "")) + instance
+        self.start(config("a"))
+        client.send(ITEMS)
+        return client, config
+
+    def reload_without_owner(self, config):
+        self.reload(config)
+        eventually(lambda: self.alloy.metric_sum("alloy_storage_unowned_items") == ITEMS)
+
+    def check_set_aside(self):
+        self.check_arrivals({})
+        self.assertEqual([("-removed-" in folder, items) for folder, items in self.listed().items()], [(True, ITEMS)])
+
+    def test_a_later_customer_with_the_same_label_in_a_module_gets_nothing(self):
+        _, config = self.leave_backlog_in_module()
+        self.reload_without_owner(config(None))
+        self.reload(config("b"))
+        self.check_set_aside()
+
+    def test_a_later_customer_with_the_label_of_a_module_gets_nothing(self):
+        _, config = self.leave_backlog_in_module()
+        self.reload_without_owner(config("a", ""))
+        self.restart(config("b"))
+        self.check_set_aside()
+
+    def test_a_module_that_was_switched_off_sends_its_backlog_to_a_new_address(self):
+        client, config = self.leave_backlog_in_module()
+        self.reload_without_owner(config("a", 'team "red" {\nlifecycle { enabled = false }\n}'))
+        self.reload(config("moved"))
+        self.check_arrivals({"moved": client.acknowledged})
 
     def test_an_item_that_returns_with_a_renewed_token_gets_its_backlog(self):
         client = Client("api")
@@ -234,6 +389,17 @@ class Metrics(Story):
 
     def test_markers_stay_away_from_the_other_tenant(self):
         self.swap(aggregates=False)
+
+    def test_markers_stay_away_from_the_other_tenant_if_the_instance_stays(self):
+        config = lambda labels: re.sub(r'instance = "."', 'instance = "same"', self.config(labels, aggregates=False))
+        alloy = self.enter(Alloy(self.folder, config("xy"), FLAGS))
+        for labels in ("xy", "yx"):
+            self.assertEqual(alloy.reload(config(labels))[0], 200)
+            for label, (customer, sink) in zip(labels, self.sinks.items()):
+                eventually(lambda: sink.values("orders_total", job=f"prometheus.scrape.{label}", customer=customer))
+        self.assertEqual(alloy.stop(), 0)
+        for customer, sink in self.sinks.items():
+            self.assertEqual({dict(labels).get("customer", customer) for labels in sink.series}, {customer})
 
     def test_totals_stay_away_from_the_other_tenant(self):
         self.swap(aggregates=True)
