@@ -80,6 +80,7 @@ Result<CollectorConfig> translate_and_check(const convert::otelcol::MergedSource
       .replacements = translation->replacements(),
       .guards = translation->guards(),
       .log_paths = translation->log_paths(),
+      .log_fields = translation->log_fields(),
       .describe = [translation](const syntax::Diagnostic& mistake) {
         return translation->describe(mistake.range.start.line, mistake.message);
       }};

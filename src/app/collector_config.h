@@ -28,6 +28,7 @@ struct CollectorConfig {
   convert::KnownGuards guards;
   std::string wal_directory;  // The folder that an exporter's `wal` names. It may be empty.
   std::vector<std::string> log_paths;
+  YamlNode log_fields;  // Each line of the log gets the members of this map.
   // Formats an error in the translated text with its position in the original YAML.
   std::function<std::string(const syntax::Diagnostic&)> describe;
 };

@@ -57,6 +57,8 @@ struct Redaction {
   }
 };
 
+}  // namespace
+
 void append_as_json(const YamlNode& node, std::string& out) {
   if (node.is_null()) {
     out += "null";
@@ -81,8 +83,6 @@ void append_as_json(const YamlNode& node, std::string& out) {
     out += node.is_list() ? ']' : '}';
   }
 }
-
-}  // namespace
 
 std::string list_collector_components(std::string_view command) {
   using namespace convert::otelcol;

@@ -8,6 +8,8 @@
 
 namespace alloy::app {
 
+void append_as_json(const YamlNode& node, std::string& out);
+
 std::string list_collector_components(std::string_view command);
 
 std::string list_feature_gates();

@@ -9,6 +9,7 @@
 
 #include "base/mutex.h"
 #include "base/system/stream_output.h"
+#include "text/yaml.h"
 
 namespace alloy::app {
 
@@ -17,6 +18,8 @@ class LogOutputs {
  public:
   // Sets the output paths, and reopens the files. Returns a warning for each unusable path.
   std::vector<std::string> open(std::span<const std::string> paths);
+  // Appends the members of this map to all further lines.
+  void set_fields(const YamlNode& fields);
   void write(std::string_view line);
 
  private:
@@ -24,6 +27,8 @@ class LogOutputs {
 
   Mutex mutex_;
   std::vector<Stream> streams_ GUARDED_BY(mutex_);
+  std::string logfmt_fields_ GUARDED_BY(mutex_);
+  std::string json_fields_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::app

@@ -149,6 +149,7 @@ Result<int> run_collector(const OtelOptions& options, const Invocation& call) {
     std::ranges::copy(file_sizes.replace(std::move(sizes)), std::back_inserter(reading.warnings));
     std::ranges::copy(guards.replace(config->guards), std::back_inserter(reading.warnings));
     references.add(config->replacements);
+    log.set_fields(config->log_fields);
     std::ranges::copy(log.open(config->log_paths), std::back_inserter(reading.warnings));
     std::ranges::copy(std::exchange(reading.warnings, {}), std::back_inserter(config->warnings));
     if (warn)

@@ -228,6 +228,7 @@ void reshape_datadog(Settings settings) {
 }
 
 void reshape_splunk(Settings settings) {
+  settings.move_into("client", {"cookies"});
   gather_client(settings, client_settings);
   Settings client(*settings.find("client"));
   client.set_default("timeout", "10s");

@@ -96,6 +96,7 @@ void reshape_remote_sampling(Settings settings) {
 void reshape_health_check(Settings settings) { settings.use_up("check_collector_pipeline"); }
 
 constexpr Kind extensions[] = {
+    {.section = Section::extension, .type = "ack", .is_our_own = true},
     {.section = Section::extension,
      .type = "healthcheck",
      .component = "otelcol.extension.health_check",

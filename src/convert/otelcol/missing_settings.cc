@@ -59,16 +59,16 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/awss3", "file_prefix_include_telemetry_type",
      "objects without a signal in their name are read too"},
     {"receiver/awss3", "notifications", "no server hears of the progress"},
-    {"receiver/awss3", "skip_ingesting_tagged_objects tag_object_after_ingestion",
-     "objects get no tag, and are read whatever their tags are"},
     {"receiver/awss3", "encodings extension", "only the built-in formats are read"},
     {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
-    {"receiver/splunkhec", "ack extension", "senders get no ids of acknowledgements"},
     {"receiver/vcenter", "attributes", "points keep all their attributes"},
     {"exporter/datadog", "orchestrator_explorer", "objects of Kubernetes are sent as logs"},
 
     // These settings work here, and are only left out of a result that Grafana Alloy has to run.
     {"receiver/awscloudwatch", "pattern"},
+    {"receiver/awss3", "skip_ingesting_tagged_objects tag_object_after_ingestion"},
+    {"receiver/filestats", "attributes"},
+    {"receiver/splunkhec", "ack extension"},
     {"receiver/cloudflare", "max_request_body_size"},
     {with_connections, "user_agent"},
     {"receiver/filelog", "include_file_record_offset max_log_size_behavior"},
@@ -83,6 +83,17 @@ constexpr MissingSettings missing_settings[] = {
      "enable_metrics_sampling_method external_id metrics_timestamp_offset"},
 };
 
+constexpr MissingSettings formerly_missing[] = {
+    {with_connections, "include_file_record_offset response_headers user_agent"},
+    {"processor exporter extension", "cors"},
+    {"receiver/awss3", "skip_ingesting_tagged_objects tag_object_after_ingestion"},
+    {"receiver/filestats", "attributes"},
+    {"receiver/hostmetrics", "metadata_collection_interval"},
+    {"receiver/nginx exporter/splunkhec", "cookies"},
+    {"receiver/splunkhec", "ack"},
+    {"processor/resourcedetection", "headers proxy_url"},
+};
+
 constexpr std::string_view essential_settings =
     "auth exclude include logs metrics operators resource spans tls traces";
 
@@ -90,22 +101,31 @@ bool lists(std::string_view words, std::string_view word) {
   return contains(split(words, ' '), word);
 }
 
+bool owns(std::string_view owners, std::string_view component) {
+  const size_t slash = component.find('/');
+  std::string type(component.substr(0, component.find('/', slash + 1)));
+  std::erase(type, '_');
+  return lists(owners, type) || lists(owners, component.substr(0, slash));
+}
+
 }  // namespace
 
 MissingSetting find_missing_setting(std::string_view component, std::string_view name) {
   using enum MissingSetting::Fate;
   if (lists(essential_settings, name)) return {essential};
-  const size_t slash = component.find('/');
-  std::string owner(component.substr(0, component.find('/', slash + 1)));
-  std::erase(owner, '_');
   MissingSetting found;
   for (const auto& [owners, names, effect] : missing_settings) {
     if (!lists(names, name)) continue;
-    if (lists(owners, owner) || lists(owners, component.substr(0, slash)))
-      return {left_out, effect};
+    if (owns(owners, component)) return {left_out, effect};
     found.fate = misplaced;
   }
   return found;
+}
+
+bool was_left_out(std::string_view component, std::string_view name) {
+  return std::ranges::any_of(formerly_missing, [&](const MissingSettings& each) {
+    return lists(each.names, name) && owns(each.owners, component);
+  });
 }
 
 }  // namespace alloy::convert::otelcol

@@ -20,4 +20,7 @@ struct MissingSetting {
 // `component` is a section and an id, such as "exporter/otlp_http/main".
 MissingSetting find_missing_setting(std::string_view component, std::string_view name);
 
+// Tells whether a release ignored this setting, so that it ran files with a wrong value for it.
+bool was_left_out(std::string_view component, std::string_view name);
+
 }  // namespace alloy::convert::otelcol

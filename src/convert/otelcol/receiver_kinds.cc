@@ -111,6 +111,13 @@ void reshape_splunk_receiver(Settings settings) {
   reshape_http_server(settings, "localhost:8088");
 }
 
+// The extension switches acknowledgements on, but our receiver needs nothing from it.
+void reshape_acks(Settings settings) {
+  if (member_or_null(settings.node(), "ack").text_of("extension").empty())
+    return settings.remove("ack");
+  settings.at("ack").use_up("extension");
+}
+
 void reshape_cloudwatch(Settings settings) {
   settings.if_given("logs", [](Settings logs) {
     logs.if_given("groups", [](Settings groups) { groups.list_by_name("named", "group_name"); });
@@ -140,6 +147,8 @@ void reshape_solace(Settings settings) {
 
 void reshape_nginx(Settings settings) {
   settings.set_default("endpoint", "http://localhost:80/status");
+  if (member_or_null(settings.node(), "cookies").is_map())
+    settings.at("cookies").set_default("enabled", "true");
 }
 
 void reshape_vcenter(Settings settings) { settings.set_default("max_query_metrics", "0"); }
@@ -171,10 +180,7 @@ void reshape_file_stats(Settings settings) {
 // Each resource has one point of a metric, so there is nothing to aggregate.
 void add_file_permissions(Settings settings) {
   Settings metrics = settings.at("metrics");
-  metrics.if_given("file.count", [](Settings count) {
-    count.use_up("aggregation_strategy");
-    if (member_or_null(count.node(), "attributes").items.empty()) count.remove("attributes");
-  });
+  metrics.if_given("file.count", [](Settings count) { count.use_up("aggregation_strategy"); });
   metrics.if_given("file.ctime", [](Settings ctime) {
     ctime.use_up("aggregation_strategy");
     if (!ctime.has("attributes")) ctime.set("attributes", list_node({"file.permissions"}, 0));
@@ -232,7 +238,7 @@ constexpr Kind receivers[] = {
     {.section = Section::receiver,
      .type = "hostmetrics",
      .component = "otelcol.receiver.hostmetrics",
-     .signals = "m",
+     .signals = "ml",
      .is_our_own = true},
     {.section = Section::receiver,
      .type = "k8sevents",
@@ -297,7 +303,12 @@ constexpr Kind receivers[] = {
      .reshape = reshape_datadog_receiver,
      .reshape_further = lift_logs,
      .portable = &datadog_without_logs},
-    {Section::receiver, "splunkhec", "otelcol.receiver.splunkhec", "ml", reshape_splunk_receiver},
+    {.section = Section::receiver,
+     .type = "splunkhec",
+     .component = "otelcol.receiver.splunkhec",
+     .signals = "ml",
+     .reshape = reshape_splunk_receiver,
+     .reshape_further = reshape_acks},
     {.section = Section::receiver,
      .type = "filelog",
      .component = "otelcol.receiver.filelog",

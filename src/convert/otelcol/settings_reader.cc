@@ -101,11 +101,8 @@ void SettingsReader::read_member(const YamlMember& member, const Schema& schema,
   if (field.is_ours && wiring_ == Wiring::by_name &&
       find_missing_setting(component_, member.key).fate == MissingSetting::Fate::left_out)
     return report_missing(member);
-  // Errors in these settings are tolerated, because earlier releases ignored the settings.
-  const bool was_left_out = member.key == "response_headers" || member.key == "user_agent" ||
-                            member.key == "include_file_record_offset" ||
-                            (member.key == "cors" && !component_.starts_with("receiver/"));
-  if (!was_left_out || wiring_ != Wiring::as_collector) return read_field(member, field, into);
+  if (wiring_ != Wiring::as_collector || !was_left_out(component_, member.key))
+    return read_field(member, field, into);
   SourceReader lenient;
   SettingsReader(lenient, diagnostics_, component_, find_handler_, wiring_, used_)
       .read_field(member, field, into);

@@ -95,9 +95,13 @@ void Translation::check_structure() {
   }
 }
 
-void Translation::take_log_paths() {
+void Translation::take_log_settings() {
   Settings(sources_.root).at("service").if_given("telemetry", [&](Settings telemetry) {
     telemetry.if_given("logs", [&](Settings logs) {
+      if (const YamlNode* fields = logs.find("initial_fields"); fields && fields->is_map()) {
+        log_fields_ = *fields;
+        logs.remove("initial_fields");
+      }
       const YamlNode* const given = logs.find("output_paths");
       if (given == nullptr || given->is_map()) return;
       const YamlNode list = given->is_scalar() ? split_at_commas(*given) : *given;
@@ -112,7 +116,7 @@ void Translation::translate(Catalogue catalogue, OwnTelemetry own) {
   leave_out_wrong_exporters(sources_.root, diagnostics);
   fit_to_service(sources_.root, diagnostics);
   join_totals_without_tenants(sources_.root);
-  take_log_paths();
+  take_log_settings();
   if (own == OwnTelemetry::pushed) add_own_pipelines(sources_.root, diagnostics);
   std::vector<Component> components;
   convert_telemetry(sources_.root, Wiring::as_collector, components, diagnostics);

@@ -26,6 +26,7 @@ class Translation {
   const std::vector<Replacement>& replacements() const { return sources_.replacements; }
   // Returns the paths of the program's own log, which the translated configuration can't express.
   const std::vector<std::string>& log_paths() const { return log_paths_; }
+  const YamlNode& log_fields() const { return log_fields_; }
   // Returns what the translation leaves out, in the same form as errors.
   std::vector<std::string> warnings() const { return describe_all(Severity::warning); }
   // Returns a message about a line of text() as one about the YAML from which that line comes.
@@ -36,7 +37,7 @@ class Translation {
 
   void remove_unused();
   void check_structure();
-  void take_log_paths();
+  void take_log_settings();
   void translate(Catalogue catalogue, OwnTelemetry own);
   bool has_errors() const { return sources_.diagnostics.forbid_output(false); }
   std::vector<std::string> describe_all(Severity severity) const;
@@ -48,6 +49,7 @@ class Translation {
   KnownGuards guards_;
   std::string text_;
   std::vector<std::string> log_paths_;
+  YamlNode log_fields_;
 };
 
 }  // namespace alloy::convert::otelcol

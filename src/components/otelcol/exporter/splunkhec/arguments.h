@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
 #include "components/otelcol/shared/consumer.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
@@ -16,6 +17,7 @@ struct ClientArguments {
   std::string endpoint;
   VendorClientArguments common;
   bool force_attempt_http2 = true;
+  std::optional<CookiesArguments> cookies;
 
   static constexpr auto schema() {
     using T = ClientArguments;
@@ -23,7 +25,8 @@ struct ClientArguments {
                       "endpoint", "URL of the collector; the default path is /services/collector."),
                   inlined<&T::common>(),
                   optional<&T::force_attempt_http2>("force_attempt_http2",
-                                                    "Whether to use HTTP/2 if TLS offers it."));
+                                                    "Whether to use HTTP/2 if TLS offers it."),
+                  block<&T::cookies>("cookies", "Settings for cookies.").ours());
   }
   bool operator==(const ClientArguments&) const = default;
 };

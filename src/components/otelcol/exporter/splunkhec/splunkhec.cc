@@ -8,6 +8,7 @@
 #include "components/otelcol/exporter/splunkhec/fields.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
 #include "components/otelcol/shared/exporting/exporter.h"
+#include "components/otelcol/shared/exporting/http_poster.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/order_of_parts.h"
 #include "net/http/body_codec.h"
@@ -62,6 +63,7 @@ class HecSender final : public PieceWriter {
       : parts_(std::move(parts)),
         splunk_(arguments.splunk),
         timeout_(arguments.client.common.timeout),
+        keeps_cookies_(arguments.client.cookies && arguments.client.cookies->enabled),
         events_(event_settings_of(arguments)),
         clock_(component.clock),
         logger_(component.logger) {}
@@ -110,6 +112,7 @@ class HecSender final : public PieceWriter {
       request.headers.set("Content-Encoding", "gzip");
     }
     const auto response = co_await parts_.client->fetch(std::move(request), std::move(stop));
+    if (response && keeps_cookies_) cookies_.take(response->headers);
     auto refusal = judge_vendor_answer(response, permanent_statuses, clock_.wall());
     // A rejected token that came with the data isn't retried, as it would hold up other senders'
     // data.
@@ -148,6 +151,7 @@ class HecSender final : public PieceWriter {
     request.headers.set("Authorization", "Splunk " + token);
     request.headers.set("__splunk_app_name", splunk_.splunk_app_name);
     request.headers.set("__splunk_app_version", parts_.version);
+    cookies_.add_to(request.headers);
   }
 
   uint64_t content_length_max(otlp::Signal signal) const {
@@ -185,6 +189,8 @@ class HecSender final : public PieceWriter {
   const Parts parts_;
   const SplunkArguments splunk_;
   const Duration timeout_;
+  const bool keeps_cookies_;
+  CookieJar cookies_;
   const EventSettings events_;
   Clock& clock_;
   const Logger logger_;

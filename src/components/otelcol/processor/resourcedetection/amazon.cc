@@ -38,7 +38,8 @@ Task<Result<Identity>> identity_of(aws::MachineMetadata* machine, StopToken stop
 
 // Asks the API of EC2, with the credentials that this program finds around itself.
 Task<Result<std::string>> ask_ec2(Search search, std::string region,
-                                  std::multimap<std::string, std::string> parameters) {
+                                  std::multimap<std::string, std::string> parameters,
+                                  std::map<std::string, Secret> headers = {}) {
   const auto around = search.cloud_context;
   aws::CredentialChain chain({.region = region}, around);
   CO_TRY(const auto found, co_await chain.find(search.stop));
@@ -59,16 +60,25 @@ Task<Result<std::string>> ask_ec2(Search search, std::string region,
                                         .service = "ec2"},
                                        found.credentials, around->clock().wall());
   for (const net::Header& header : proof) request.headers.set(header.name, header.value);
+  // They aren't signed, since a proxy may remove them.
+  for (const auto& [name, secret] : headers) request.headers.set(name, secret.value);
   CO_TRY(auto answer, co_await around->ask(std::move(request), search.stop));
   CO_TRY(aws::check_answer(answer));
   co_return std::move(answer.body);
 }
 
+// As in the Collector, this is the only request that has the configured proxy and headers.
 Task<Result<Labels>> tags_from_api(Search search, const Identity* identity) {
+  if (const std::string& proxy = search.arguments->proxy_url; !proxy.empty()) {
+    CO_TRY(search.cloud_context,
+           clouds::make_context(search.options->executor, search.options->clock,
+                                {.proxy = {.url = proxy}}));
+  }
   CO_TRY(const std::string body, co_await ask_ec2(search, identity->region,
                                                   {{"Action", "DescribeTags"},
                                                    {"Filter.1.Name", "resource-id"},
-                                                   {"Filter.1.Value.1", identity->instance}}));
+                                                   {"Filter.1.Value.1", identity->instance}},
+                                                  search.arguments->headers));
   CO_TRY(const XmlElement root, parse_xml(body));
   Labels tags;
   for (const XmlElement& tag : root["tagSet"].children)

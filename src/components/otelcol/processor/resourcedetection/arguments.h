@@ -1,6 +1,7 @@
 // The arguments of otelcol.processor.resourcedetection.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -235,6 +236,8 @@ struct Arguments {
   StrictDetector<tencent_cvm_attributes> tencent_cvm;
   StrictDetector<alibaba_ecs_attributes> alibaba_ecs;
   Duration refresh_interval = 0s;
+  std::string proxy_url;
+  std::map<std::string, Secret> headers;
   Duration timeout = 5s;
   OutputArguments output;
   DebugMetricsArguments debug_metrics;
@@ -281,6 +284,10 @@ struct Arguments {
         optional<&T::refresh_interval>("refresh_interval",
                                        "How often to detect again; 0 means never.")
             .ours(),
+        optional<&T::proxy_url>("proxy_url", "URL of a proxy for the request for EC2's tags.")
+            .hidden(Secrecy::url)
+            .ours(),
+        optional<&T::headers>("headers", "Headers of the request for EC2's tags.").ours(),
         required_block<&T::output>("output", "Components that receive the telemetry."),
         block<&T::debug_metrics>("debug_metrics", "The component's own metrics."));
   }

@@ -18,6 +18,8 @@ struct DownloaderArguments {
   std::string endpoint;
   std::string endpoint_partition_id = "aws";
   bool s3_force_path_style = false;
+  bool tag_object_after_ingestion = false;
+  bool skip_ingesting_tagged_objects = false;
 
   static constexpr auto schema() {
     using T = DownloaderArguments;
@@ -36,7 +38,13 @@ struct DownloaderArguments {
             .ignored("The endpoint is sufficient."),
         optional<&T::s3_force_path_style>(
             "s3_force_path_style",
-            "Whether the bucket is part of the URL's path instead of the host name."));
+            "Whether the bucket is part of the URL's path instead of the host name."),
+        optional<&T::tag_object_after_ingestion>("tag_object_after_ingestion",
+                                                 "Whether to tag objects that have been passed on.")
+            .ours(),
+        optional<&T::skip_ingesting_tagged_objects>("skip_ingesting_tagged_objects",
+                                                    "Whether to skip objects that have this tag.")
+            .ours());
   }
   bool operator==(const DownloaderArguments&) const = default;
 };

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/contains.h"
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "components/otelcol/receiver/awss3/bucket.h"
@@ -75,6 +76,15 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     co_await read_times(*bucket, *zone, arguments, stop);
   }
 
+  // Returns the signals as which an object is read, in the order in which that happens.
+  std::vector<otlp::Signal> signals_of(std::string_view name, std::string_view rest) {
+    std::vector<otlp::Signal> signals;
+    for (const auto signal : otlp::all_signals)
+      if (forwarder().has(signal) && may_hold(name, signal) && may_hold(rest, signal))
+        signals.push_back(signal);
+    return signals;
+  }
+
   Task<> read_times(std::shared_ptr<Bucket> bucket, TimeZonePointer zone,
                     const Arguments* arguments, StopToken stop) {
     const DownloaderArguments& place = arguments->s3downloader;
@@ -121,8 +131,9 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
         // The configured prefix may name a signal too, so the rest of the name takes precedence.
         const std::string_view rest =
             std::string_view(name).substr(std::min(prefix.size(), name.size()));
-        if (!may_hold(rest, signal) || !may_hold(name, signal)) continue;
-        while (!co_await read(bucket, name, signal, Refused::skipped, stop)) {
+        const auto signals = signals_of(name, rest);
+        if (!contains(signals, signal)) continue;
+        while (!co_await read(bucket, name, signal, signals.back(), Refused::skipped, stop)) {
           if (stop.stop_requested()) co_return;
         }
       }
@@ -155,8 +166,14 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
 
   // Returns false if the object should be tried again.
   Task<bool> read(std::shared_ptr<Bucket> bucket, std::string name, otlp::Signal signal,
-                  Refused refused, StopToken stop) {
-    auto data = co_await bucket->get(name, stop);
+                  otlp::Signal last_signal, Refused refused, StopToken stop) {
+    const auto is_ingested = co_await bucket->is_ingested(name, stop);
+    if (is_ingested.value_or(false)) co_return true;
+    Result<std::string> data;
+    if (is_ingested)
+      data = co_await bucket->get(name, stop);
+    else
+      data = std::unexpected(is_ingested.error());
     if (stop.stop_requested()) co_return false;
     if (!data && data.error().kind() == ErrorKind::not_found) {
       drop(name, signal, "gone", data.error().message());
@@ -210,7 +227,13 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
            items.error().message());
       co_return true;
     }
-    co_return co_await pass_on(signal, *data, *items, "s3", std::move(stop));
+    bool is_dropped = false;
+    if (!co_await pass_on(signal, *data, *items, "s3", stop, &is_dropped)) co_return false;
+    // An earlier tag would hide the object from the remaining signals.
+    if (is_dropped || signal != last_signal) co_return true;
+    if (const auto marked = co_await bucket->mark_ingested(name, stop); !marked)
+      logger().warn("can't tag an object", {{"key", name}, {"err", marked.error()}});
+    co_return true;
   }
 
   Task<> follow(std::shared_ptr<Bucket> bucket, std::shared_ptr<NoticeQueue> queue,
@@ -266,10 +289,10 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     for (const NewObject& object : objects.value_or(std::vector<NewObject>())) {
       const DownloaderArguments& place = arguments->s3downloader;
       if (object.bucket != place.s3_bucket || !object.name.starts_with(place.s3_prefix)) continue;
-      for (const auto signal : otlp::all_signals) {
-        if (!forwarder().has(signal) || !may_hold(object.name, signal)) continue;
-        if (!co_await read(bucket, object.name, signal, Refused::kept, stop)) co_return;
-      }
+      const auto signals = signals_of(object.name, object.name);
+      for (const auto signal : signals)
+        if (!co_await read(bucket, object.name, signal, signals.back(), Refused::kept, stop))
+          co_return;
     }
     if (const auto removed = co_await queue->remove(notice->receipt, stop); !removed) {
       logger().warn("can't remove a message from the queue", {{"err", removed.error().message()}});

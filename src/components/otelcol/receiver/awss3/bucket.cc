@@ -1,12 +1,19 @@
 #include "components/otelcol/receiver/awss3/bucket.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "components/shared/aws/bucket_url.h"
+#include "text/base64.h"
+#include "text/digest.h"
+#include "text/hex.h"
 #include "text/xml.h"
 
 namespace alloy::otelcol::receiver_awss3 {
 namespace {
+
+constexpr std::string_view status_tag = "otel-collector:status";
 
 // Tells whether the same request would get the same answer, as far as the status says it.
 bool is_refusal(int status) {
@@ -26,7 +33,8 @@ Result<std::shared_ptr<Bucket>> Bucket::create(const DownloaderArguments& argume
   return std::shared_ptr<Bucket>(new Bucket(std::move(client), arguments));
 }
 
-Task<Result<std::string>> Bucket::fetch(std::string path_and_query, StopToken stop) {
+Task<Result<std::string>> Bucket::fetch(std::string path_and_query, StopToken stop,
+                                        std::string body) {
   CO_TRY(std::string service, co_await client_->url(stop));
   const auto style =
       arguments_.s3_force_path_style ? aws::BucketStyle::path : aws::BucketStyle::host_name;
@@ -36,6 +44,12 @@ Task<Result<std::string>> Bucket::fetch(std::string path_and_query, StopToken st
   // S3 names the encoding that an object was stored with, whatever the request accepts.
   net::Request request{
       .url = url + path_and_query, .timeout = 1min, .decoding = net::Decoding::none};
+  if (!body.empty()) {
+    request.method = "PUT";
+    request.body = body;
+    request.headers.add("Content-MD5", encode_base64(from_hex(md5_hex(body)).value_or(""),
+                                                     Base64Alphabet::standard));
+  }
   CO_TRY(auto answer, co_await client_->send(std::move(request), std::move(stop)));
   if (auto checked = aws::check_answer(answer); !checked) {
     if (!is_refusal(answer.status)) co_return std::unexpected(std::move(checked).error());
@@ -53,6 +67,26 @@ Task<Result<Bucket::Page>> Bucket::list(std::string prefix, std::string token, S
 
 Task<Result<std::string>> Bucket::get(std::string name, StopToken stop) {
   co_return co_await fetch("/" + aws::escape(name, "/"), std::move(stop));
+}
+
+Task<Result<bool>> Bucket::is_ingested(std::string name, StopToken stop) {
+  if (!arguments_.skip_ingesting_tagged_objects) co_return false;
+  CO_TRY(const std::string xml,
+         co_await fetch("/" + aws::escape(name, "/") + "?tagging=", std::move(stop)));
+  CO_TRY(const XmlElement root, parse_xml(xml));
+  co_return std::ranges::any_of(root["TagSet"].children, [](const XmlElement& tag) {
+    return tag["Key"].text == status_tag && tag["Value"].text == "ingested";
+  });
+}
+
+Task<Result<>> Bucket::mark_ingested(std::string name, StopToken stop) {
+  if (!arguments_.tag_object_after_ingestion) co_return Result<>();
+  const std::string xml =
+      fmt::format(R"(<Tagging xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><TagSet>)"
+                  "<Tag><Key>{}</Key><Value>ingested</Value></Tag></TagSet></Tagging>",
+                  status_tag);
+  CO_TRY(co_await fetch("/" + aws::escape(name, "/") + "?tagging=", std::move(stop), xml));
+  co_return Result<>();
 }
 
 Result<Bucket::Page> parse_listing(std::string_view xml) {

@@ -23,11 +23,16 @@ class Bucket {
   // Fails with not_found, with invalid if S3 refuses the object or all access, or full if too
   // large.
   Task<Result<std::string>> get(std::string name, StopToken stop);
+  // These two send no request unless the arguments ask for tags. They fail like get().
+  Task<Result<bool>> is_ingested(std::string name, StopToken stop);
+  Task<Result<>> mark_ingested(std::string name, StopToken stop);
 
  private:
   Bucket(std::unique_ptr<aws::SignedClient> client, const DownloaderArguments& arguments)
       : client_(std::move(client)), arguments_(arguments) {}
-  Task<Result<std::string>> fetch(std::string path_and_query, StopToken stop);
+  // A request with a body is a PUT.
+  Task<Result<std::string>> fetch(std::string path_and_query, StopToken stop,
+                                  std::string body = {});
 
   const std::unique_ptr<aws::SignedClient> client_;
   const DownloaderArguments arguments_;

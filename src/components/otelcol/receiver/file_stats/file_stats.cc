@@ -27,24 +27,22 @@ struct MetricSwitch {
   bool operator==(const MetricSwitch&) const = default;
 };
 
-struct ChangeTimeSwitch {
+struct SwitchWithAttribute {
   bool enabled = false;
   std::vector<std::string> attributes = {};
 
   static constexpr auto schema() {
-    using T = ChangeTimeSwitch;
+    using T = SwitchWithAttribute;
     return fields(optional<&T::enabled>("enabled", "Whether to create the metric."),
-                  optional<&T::attributes>("attributes",
-                                           "Attributes to add; there is only `file.permissions`.")
-                      .ours());
+                  optional<&T::attributes>("attributes", "Attributes to add.").ours());
   }
-  bool operator==(const ChangeTimeSwitch&) const = default;
+  bool operator==(const SwitchWithAttribute&) const = default;
 };
 
 struct MetricSwitches {
   MetricSwitch<false> atime;
-  MetricSwitch<false> count;
-  ChangeTimeSwitch ctime;
+  SwitchWithAttribute count;
+  SwitchWithAttribute ctime;
   MetricSwitch<true> mtime;
   MetricSwitch<true> size;
 
@@ -198,7 +196,11 @@ class FileStats {
     }
     if (arguments_.metrics.count.enabled) {
       builder.begin_resource({});
-      builder.add(file_count, static_cast<int64_t>(paths->size()));
+      std::vector<MetricsBuilder::Pair> attributes;
+      if (contains(arguments_.metrics.count.attributes, "file.include"))
+        attributes.emplace_back("file.include", arguments_.include);
+      builder.add_point(file_count, otlp::NumberValue::of(static_cast<int64_t>(paths->size())),
+                        attributes);
     }
     scraped.metrics = builder.build();
     return scraped;

@@ -171,15 +171,19 @@ struct Scrapers {
 struct Arguments {
   std::string root_path = "/";
   ScrapeSchedule timing;
+  Duration metadata_collection_interval = 5min;
   Scrapers scrapers;
   OutputArguments output;
 
   static constexpr auto schema() {
     using T = Arguments;
-    return fields(optional<&T::root_path>("root_path", "Where the host's file system is mounted."),
-                  inlined<&T::timing>(),
-                  required_block<&T::scrapers>("scrapers", "What to measure."),
-                  required_block<&T::output>("output", "Components that receive the metrics."));
+    return fields(
+        optional<&T::root_path>("root_path", "Where the host's file system is mounted."),
+        inlined<&T::timing>(),
+        optional<&T::metadata_collection_interval>(
+            "metadata_collection_interval", "How often to send the entity event; 0 means once."),
+        required_block<&T::scrapers>("scrapers", "What to measure."),
+        required_block<&T::output>("output", "Components that receive the telemetry."));
   }
   Result<> validate() const { return timing.validate(); }
   bool operator==(const Arguments&) const = default;

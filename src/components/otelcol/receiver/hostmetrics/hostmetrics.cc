@@ -103,6 +103,44 @@ class HostScraper {
   ProcessTimes process_times_;
 };
 
+// As in the Collector, the event has neither an id nor attributes.
+otlp::Part entity_event(WallTime now, Duration interval) {
+  using otlp::AnyValue;
+  TelemetryBuilder<otlp::LogRecord> builder;
+  Scratch& scratch = builder.scratch();
+  auto& scope = builder.add_scope(builder.add_resource());
+  put(scratch, scope.scope.edit().attributes, "otel.entity.event_as_log", AnyValue::boolean(true));
+  otlp::LogRecord& record = builder.add(scope);
+  record.time_unix_nano = static_cast<uint64_t>(now.time_since_epoch().count());
+  put(scratch, record.attributes, "otel.entity.event.type", AnyValue::text("entity_state"));
+  put(scratch, record.attributes, "otel.entity.type", AnyValue::text("host"));
+  if (interval > 0s)
+    put(scratch, record.attributes, "otel.entity.interval", AnyValue::integer(interval / 1ms));
+  return builder.build();
+}
+
+class HostReceiver final : public ScrapingReceiver<HostScraper> {
+ public:
+  using ScrapingReceiver::ScrapingReceiver;
+
+ private:
+  Task<> receive(const receiver_hostmetrics::Arguments* arguments, StopToken stop) override {
+    const bool has_logs = forwarder().has(otlp::Signal::logs);
+    TaskGroup events(options().strand, TaskGroup::Strands::shared);
+    if (has_logs) events.spawn(send_events(arguments->metadata_collection_interval, stop));
+    if (!has_logs || forwarder().has(otlp::Signal::metrics))
+      co_await ScrapingReceiver::receive(arguments, stop);
+    co_await events.join();
+  }
+
+  Task<> send_events(Duration interval, StopToken stop) {
+    do {
+      const otlp::Part event = entity_event(clock().wall(), interval);
+      co_await pass_on(otlp::Signal::logs, event.encoded, event.items, "", stop);
+    } while (interval > 0s && co_await clock().sleep(interval, stop) == Wake::elapsed);
+  }
+};
+
 }  // namespace
 
 Result<> Scrapers::validate() const {
@@ -132,7 +170,7 @@ extern constexpr ComponentType otelcol_receiver_hostmetrics = {
     .is_ours = true,
     .supports_live_debugging = true,
     .arguments = &schema_of<otelcol::receiver_hostmetrics::Arguments>,
-    .create = create<otelcol::ScrapingReceiver<otelcol::receiver_hostmetrics::HostScraper>>,
+    .create = create<otelcol::receiver_hostmetrics::HostReceiver>,
 };
 
 }  // namespace alloy

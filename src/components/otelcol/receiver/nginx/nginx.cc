@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/exporting/http_poster.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "net/http/client/http_client.h"
@@ -41,6 +42,7 @@ struct Arguments {
   std::string proxy_url;
   std::optional<TlsClientArguments> tls;
   AuthHandlerPointer auth;
+  std::optional<CookiesArguments> cookies;
   std::map<std::string, MetricSwitch> metrics;
   std::optional<DebugMetricsArguments> debug_metrics;
   OutputArguments output;
@@ -59,6 +61,7 @@ struct Arguments {
         optional<&T::metrics>(
             "metrics", "[Switches](../reference/metric-switches.md) of metrics, by their names.")
             .ours(),
+        block<&T::cookies>("cookies", "Settings for cookies.").ours(),
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the metrics."));
   }
@@ -118,6 +121,7 @@ class StatusPage {
   Task<Scraped> scrape(StopToken stop) {
     const auto response = co_await fetch_page(std::move(stop));
     if (!response) co_return failed(std::string(response.error().message()));
+    if (arguments_.cookies && arguments_.cookies->enabled) cookies_.take(response->headers);
     if (response->status != 200)
       co_return failed(fmt::format("expected 200 response, got {}", response->status));
     const auto numbers = read_page(response->body);
@@ -144,6 +148,7 @@ class StatusPage {
         .timeout = arguments_.timeout > 0s ? arguments_.timeout : arguments_.collection_interval,
         .body_size_max = page_bytes_max};
     for (const auto& [name, secret] : arguments_.headers) request.headers.set(name, secret.value);
+    cookies_.add_to(request.headers);
     if (arguments_.auth) {
       CO_TRY(co_await arguments_.auth->authorize(
           request.headers, {.method = request.method, .url = request.url, .body = request.body},
@@ -173,6 +178,7 @@ class StatusPage {
   const WallTime start_;
   Identity identity_;
   std::unique_ptr<net::HttpClient> client_;
+  CookieJar cookies_;
 };
 
 }  // namespace

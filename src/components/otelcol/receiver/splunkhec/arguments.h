@@ -29,6 +29,16 @@ struct AttributeNames {
   bool operator==(const AttributeNames&) const = default;
 };
 
+struct AckArguments {
+  std::string path = "/services/collector/ack";
+
+  static constexpr auto schema() {
+    return fields(
+        optional<&AckArguments::path>("path", "Path at which clients ask for their ids."));
+  }
+  bool operator==(const AckArguments&) const = default;
+};
+
 struct OutputWithoutTraces {
   std::vector<ConsumerPointer> metrics;
   std::vector<ConsumerPointer> logs;
@@ -59,6 +69,7 @@ struct Arguments {
   Splitting splitting = Splitting::line;
   bool access_token_passthrough = false;
   AttributeNames hec_metadata_to_otel_attrs;
+  std::optional<AckArguments> ack;
   std::optional<DebugMetricsArguments> debug_metrics;
   OutputWithoutTraces output;
 
@@ -74,6 +85,7 @@ struct Arguments {
             "Whether the client's token becomes the attribute `com.splunk.hec.access_token`."),
         block<&T::hec_metadata_to_otel_attrs>(
             "hec_metadata_to_otel_attrs", "Names of the attributes for the metadata of events."),
+        block<&T::ack>("ack", "Switches indexer acknowledgement on.").ours(),
         block<&T::debug_metrics>("debug_metrics", "The receiver's own metrics."),
         required_block<&T::output>("output", "Components that receive the telemetry."));
   }

@@ -20,7 +20,6 @@ using otlp::AnyValue;
 using otlp::Attributes;
 
 constexpr std::string_view no_data = R"({"text":"No data","code":5})";
-constexpr std::string_view invalid_format = R"({"text":"Invalid data format","code":6})";
 constexpr std::string_view too_large = R"({"text":"Request entity too large","code":27})";
 constexpr std::string_view metric_prefix = "metric_name:";
 

@@ -12,6 +12,8 @@
 
 namespace alloy::otelcol::receiver_splunkhec {
 
+inline constexpr std::string_view invalid_format = R"({"text":"Invalid data format","code":6})";
+
 // Information that applies to all events of a request.
 struct Context {
   const AttributeNames* names = nullptr;

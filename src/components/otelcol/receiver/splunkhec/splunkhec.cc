@@ -1,10 +1,15 @@
 // otelcol.receiver.splunkhec takes events and metrics of Splunk's clients.
 #include <algorithm>
+#include <atomic>
 #include <charconv>
+#include <map>
+
+#include <fmt/format.h>
 
 #include "components/otelcol/receiver/splunkhec/events.h"
 #include "components/otelcol/shared/receiving/http_receiver.h"
 #include "net/url.h"
+#include "text/json_document.h"
 
 namespace alloy::otelcol::receiver_splunkhec {
 namespace {
@@ -70,10 +75,12 @@ class EventService final : public HttpService {
       co_return hec_answer(400, R"("Only \"POST\" method is supported")");
     const Query query = net::parse_query(request.query);
     const auto channel = channel_of(request, query);
-    if (channel && channel->empty())
+    const bool asks_for_acks = arguments_.ack && request.path == arguments_.ack->path;
+    if (channel ? channel->empty() : asks_for_acks)
       co_return hec_answer(400, R"({"text": "Data channel is missing","code":10})");
     if (channel && !is_uuid(*channel))
       co_return hec_answer(400, R"({"text": "Invalid data channel", "code": 11})");
+    if (asks_for_acks) co_return confirm(admitted->body);
     if (admitted->body.empty()) co_return hec_answer(400, R"({"text":"No data","code":5})");
 
     auto telemetry = read(request, query, admitted->body);
@@ -92,11 +99,28 @@ class EventService final : public HttpService {
       // The client won't send the request again, so the other signal must be passed on now.
       if (refusal) is_refused = true;
     }
-    co_return is_refused ? hec_answer(400, R"({"text":"Invalid data format","code":6})")
-                         : hec_answer(200, R"({"text": "Success", "code": 0})");
+    if (is_refused) co_return hec_answer(400, invalid_format);
+    const std::string id =
+        channel && arguments_.ack ? fmt::format(R"(, "ackId": {})", ++last_ack_id_) : "";
+    co_return hec_answer(200, R"({"text": "Success", "code": 0)" + id + "}");
   }
 
  private:
+  // A request only gets its id when its events are durable. Each id that was given out can
+  // therefore be confirmed, and no channel needs any memory.
+  net::ServerResponse confirm(std::string_view body) const {
+    const auto document = JsonDocument::parse(body);
+    if (!document) return hec_answer(400, invalid_format);
+    std::map<int64_t, bool> ids;
+    for (const JsonNode& id : document->root()["acks"].elements())
+      ids[id.integer()] = id.integer() > 0 && id.integer() <= last_ack_id_;
+    if (!document->check() || ids.empty() || ids.begin()->first < 0)
+      return hec_answer(400, invalid_format);
+    std::string members;
+    for (const auto& [id, is_known] : ids) members += fmt::format(R"(,"{}":{})", id, is_known);
+    return hec_answer(200, R"({"acks": {)" + members.substr(1) + "}}");
+  }
+
   Result<Telemetry> read(const net::ServerRequest& request, const Query& query,
                          std::string_view body) const {
     constexpr std::string_view scheme = "Splunk ";
@@ -114,7 +138,7 @@ class EventService final : public HttpService {
       const char* text_end = time->data() + time->size();
       const auto [end, error] = std::from_chars(time->data(), text_end, seconds);
       if (error != std::errc() || end != text_end || seconds > 18'000'000'000)
-        return fail(R"({"text":"Invalid data format","code":6})", ErrorKind::invalid);
+        return fail(std::string(invalid_format), ErrorKind::invalid);
     }
     const Origin origin{.source = find(query, "source").value_or(""),
                         .sourcetype = find(query, "sourcetype").value_or(""),
@@ -126,6 +150,7 @@ class EventService final : public HttpService {
 
   const std::shared_ptr<Forwarder> forwarder_;
   const Arguments arguments_;
+  std::atomic<int64_t> last_ack_id_ = 0;
 };
 
 }  // namespace

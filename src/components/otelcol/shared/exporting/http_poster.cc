@@ -31,9 +31,7 @@ Task<Result<net::Response>> HttpPoster::send(Post post, StopToken stop) {
   request.expect_receipt(post.further_receipt_bytes);
   // The user's headers replace the usual ones. Credentials come later, because some are signatures.
   for (const auto& [name, value] : arguments_.headers) request.headers.set(name, value);
-  if (const std::string cookies = cookies_.header(); !cookies.empty()) {
-    request.headers.add("Cookie", cookies);
-  }
+  cookies_.add_to(request.headers);
   if (const auto& auth = arguments_.auth) {
     CO_TRY(co_await auth->authorize(
         request.headers, {.url = post.url, .body = request.body, .client = post.client}, stop));

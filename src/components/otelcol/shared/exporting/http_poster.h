@@ -33,14 +33,14 @@ class CookieJar {
       }
     }
   }
-  std::string header() const {
+  void add_to(net::Headers& headers) const {
     const MutexLock lock(mutex_);
     std::string text;
     for (const auto& [name, value] : cookies_) {
       if (!text.empty()) text += "; ";
       text += name + "=" + value;
     }
-    return text;
+    if (!text.empty()) headers.add("Cookie", text);
   }
 
  private:

@@ -64,7 +64,7 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
   // Passes telemetry on, retrying temporary failures, until it is stored, sent or finally refused.
   // Returns false if it was asked to stop before that.
   Task<bool> pass_on(otlp::Signal signal, std::string_view encoded, size_t items,
-                     std::string_view transport, StopToken stop) {
+                     std::string_view transport, StopToken stop, bool* is_dropped = nullptr) {
     Backoff backoff(1s, 30s);
     std::shared_ptr<void> kept;
     while (co_await forwarder_.await_reload(signal, stop)) {
@@ -73,8 +73,11 @@ class FetchingReceiver : public ComponentWith<Arguments, Exports> {
       if (!refusal) co_return true;
       this->logger().warn("the next component refuses telemetry",
                           {{"err", refusal->message}, {"is_permanent", refusal->is_permanent}});
-      if (refusal->is_permanent) forwarder_.count_dropped(signal, *refusal, items);
-      if (refusal->is_permanent) co_return true;
+      if (refusal->is_permanent) {
+        forwarder_.count_dropped(signal, *refusal, items);
+        if (is_dropped != nullptr) *is_dropped = true;
+        co_return true;
+      }
       co_await this->clock().sleep(refusal->retry_after.value_or(backoff.next()), stop);
     }
     co_return false;

@@ -79,7 +79,7 @@ inline Identity identity_of(const Options& options) {
 }
 
 template <class Scraper>
-class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Arguments> {
+class ScrapingReceiver : public FetchingReceiver<typename Scraper::Arguments> {
   using Arguments = typename Scraper::Arguments;
   using Base = FetchingReceiver<Arguments>;
 
@@ -88,22 +88,7 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
     if constexpr (!requires { Scraper::has_shares; }) count({.scraper = Scraper::type});
   }
 
- private:
-  void count(const Scraped::Share& share) {
-    const auto add = [&](std::string_view outcome, std::string_view help, size_t number) {
-      const std::string name = "otelcol_scraper_" + std::string(outcome) + "_metric_points_total";
-      const MetricLabels labels = {{"scraper", std::string(share.scraper)}};
-      this->options().metrics.counter(name, help, labels).add(static_cast<double>(number));
-    };
-    add("scraped", "Number of metric points that were scraped.", share.points);
-    add("errored", "Number of metric points that could not be scraped.", share.failures);
-  }
-
-  Result<> check([[maybe_unused]] const Arguments& arguments) const override {
-    if constexpr (requires { Scraper::check(arguments); }) TRY(Scraper::check(arguments));
-    return {};
-  }
-
+ protected:
   Task<> receive(const Arguments* arguments, StopToken stop) override {
     Scraper scraper(this->options(), *arguments);
     const ScrapeSchedule schedule = arguments->schedule();
@@ -128,6 +113,22 @@ class ScrapingReceiver final : public FetchingReceiver<typename Scraper::Argumen
       const auto taken = co_await this->forwarder().take_collected(&scraped.metrics, "", stop);
       if (!taken) this->logger().warn("nobody took the scraped metrics", {{"err", taken.error()}});
     }
+  }
+
+ private:
+  void count(const Scraped::Share& share) {
+    const auto add = [&](std::string_view outcome, std::string_view help, size_t number) {
+      const std::string name = "otelcol_scraper_" + std::string(outcome) + "_metric_points_total";
+      const MetricLabels labels = {{"scraper", std::string(share.scraper)}};
+      this->options().metrics.counter(name, help, labels).add(static_cast<double>(number));
+    };
+    add("scraped", "Number of metric points that were scraped.", share.points);
+    add("errored", "Number of metric points that could not be scraped.", share.failures);
+  }
+
+  Result<> check([[maybe_unused]] const Arguments& arguments) const override {
+    if constexpr (requires { Scraper::check(arguments); }) TRY(Scraper::check(arguments));
+    return {};
   }
 
   // Scrapes within the timeout, if there is one.
