@@ -1,18 +1,17 @@
 """Tests who gets stored and held data when writers change, also on a full disk, and that one tenant leaves room to others."""
 import json
 import os
-import re
 import socket
 import subprocess
 import unittest
 
-from backlogs_test import BATCH, ITEMS, LARGE_BYTES, LOKI, PROMETHEUS, file_source, noise, write_lines
+from backlogs_test import BATCH, ITEMS, LARGE_BYTES, LOKI, file_source, noise, write_lines
 from collector_test import CollectorStory
 from log_sink import LogSink
 from peers import ALLOY, Alloy, eventually, free_port, http
 from simulated_disk import Disk
 from simulated_graph import block
-from stores import EXPORTER, FLAGS, Backend, Client, StoreStory, all_stores, endpoint, exporter
+from stores import EXPORTER, FLAGS, Backend, Client, StoreStory, endpoint, exporter
 
 
 class Writers(StoreStory):
@@ -44,37 +43,6 @@ class Changes(Writers):
         client.send(ITEMS)
         self.reload(client.receiver(f"{LOKI}.b") + self.writer("b"))
         self.check_arrivals({"hosted": client.acknowledged})
-
-    def start_twins(self, *kinds):
-        """Returns a function that reloads with writers of one destination, and then sends through the first of them."""
-        stores = [store for store in all_stores() if store.kind in kinds]
-
-        def step(used, *idle):
-            def text(store, label):
-                whole = store.text(label, self.backend.url(store.name))
-                return whole if label == used else whole.removeprefix(store.client.receiver(store.id(label)))
-            self.reload("".join(text(store, label) for store in stores for label in (used, *idle)))
-            for store in stores:
-                store.client.send(ITEMS)
-            for store in stores:
-                eventually(lambda: re.search(f"level=(warn|info) .*(retry|Failed).* component_id={store.id(used)} ", self.alloy.log()))
-        self.start("")
-        return stores, step
-
-    def test_a_backlog_goes_before_what_its_twin_has_tried_to_send(self):
-        stores, step = self.start_twins(PROMETHEUS, LOKI, EXPORTER)
-        step("a")
-        step("b", "a")
-        step("b")
-        self.check_arrivals({store.name: store.client.acknowledged for store in stores})
-
-    def test_the_backlog_of_a_twin_that_is_taken_back_goes_between_older_and_newer_data(self):
-        stores, step = self.start_twins(PROMETHEUS, LOKI)
-        step("a")
-        step("b", "a")
-        step("a", "b")
-        step("a")
-        self.check_arrivals({store.name: store.client.acknowledged for store in stores})
 
     def loop(self, client, *items):
         """Only the items named "a" have a source. The others have the same destination, unless their tenant differs."""

@@ -155,8 +155,7 @@ class EndpointSet {
         const SerialLock lock(changing_);
         queue_.finish_moves();
       }
-      if (wants_new_logs_.exchange(false)) renew_logs(Sharing::by_settings);
-      if (wants_separation_.exchange(false)) renew_logs(Sharing::none);
+      if (wants_separation_.exchange(false)) separate();
       run_outboxes(tasks);
     }
     sweeps.reset();
@@ -227,17 +226,17 @@ class EndpointSet {
     return chosen;
   }
 
-  // Chooses the logs again for the present endpoints. Without sharing, each has its own until the
-  // next update, which a batch needs that is only for some of them.
-  void renew_logs(Sharing sharing) {
+  // Gives each destination its own log until the next update, since a batch is only for some of
+  // them.
+  void separate() {
     std::vector<Plan> plans;
     for (const auto& endpoint : endpoints_) {
       // The destination is copied, since the sender still uses the old one and its observer.
       plans.emplace_back(endpoint->plan).destination =
           std::make_shared<Destination>(*endpoint->plan.destination);
     }
-    if (const auto updated = update(std::move(plans), sharing); !updated)
-      component_.logger.warn("can't give the endpoints new queues", {{"err", updated.error()}});
+    if (const auto updated = update(std::move(plans), Sharing::none); !updated)
+      component_.logger.warn("can't give each endpoint its own queue", {{"err", updated.error()}});
   }
 
   void run_outboxes(TaskGroup& tasks) {
@@ -258,21 +257,6 @@ class EndpointSet {
   void settle(Settling step) {
     const SerialLock lock(changing_);
     queue_.settle(step);
-    // Sources may move to a new writer of the same destination and come back. Its backlog then
-    // belongs between the present records and later ones, so these can't share a log.
-    if (step == Settling::give_up_backlogs && shares_backlog_with_new_writer()) {
-      store()->close_logs();
-      wants_new_logs_ = true;
-      changed_.notify();
-    }
-  }
-
-  bool shares_backlog_with_new_writer() const {
-    const auto* const stored = component_.services.find<StoredData>();
-    return std::ranges::any_of(endpoints_, [&](const auto& endpoint) {
-      return store()->waiting_for(endpoint->key).records_pending > 0 &&
-             stored->has_new_owner(place_, endpoint->key, StoredData::Among::same_item);
-    });
   }
 
   void seal_all() {
@@ -291,7 +275,6 @@ class EndpointSet {
   Duration drain_time_ = Sender::drain_time_default;
   Event changed_;
   std::atomic<bool> wants_separation_ = false;
-  std::atomic<bool> wants_new_logs_ = false;
   SerialMutex changing_;  // Held while the outputs of the queue change.
   DurableQueue queue_;    // The queue is destroyed first, because it uses the other members.
 };

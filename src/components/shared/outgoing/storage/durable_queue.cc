@@ -231,11 +231,7 @@ void DurableQueue::decide_backlogs() {
 }
 
 void DurableQueue::settle(Settling step) {
-  if (step == Settling::give_up_backlogs) {
-    end_partings(Partings::with_new_owner);
-    // A component that the load has removed may have left a backlog, which has to go first.
-    awaits_end_of_load_ |= orphans_seen_ && *orphans_seen_ != context_.stored->orphans();
-  }
+  if (step == Settling::give_up_backlogs) end_partings(Partings::with_new_owner);
   if (!awaits_end_of_load_ || step == Settling::name_outputs) return;
   decide_backlogs();
   if (step != Settling::take_over_backlogs) return;

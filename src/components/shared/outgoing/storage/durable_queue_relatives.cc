@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
-#include <thread>
 #include <utility>
 
 #include "base/contains.h"
@@ -24,14 +23,9 @@ void make_room_for_move(const QueueContext& context) {
 
 // A failing sender has read ahead, and those records would overtake a backlog that is handed back.
 // Reopening its readers makes it restart with the oldest log, once it gets its logs again.
-void rewind_if_failing(const DurableQueue::Outlet& outlet, const QueueStore& store,
-                       Duration answer_time) {
+void rewind_if_failing(const DurableQueue::Outlet& outlet, const QueueStore& store) {
   if (!outlet.sender->is_failing()) return;
   outlet.sender->hold();
-  // The answer to a request that is under way would be lost, and the request be sent again.
-  const SteadyTime end = real_clock().steady() + answer_time;
-  while (outlet.sender->requests_under_way() > 0 && real_clock().steady() < end)
-    std::this_thread::sleep_for(1ms);
   for (const auto& log : store.queues_of(outlet.key)) (void)log->reader(outlet.key);
 }
 
@@ -103,8 +97,8 @@ void DurableQueue::take_over_from_relatives() {
   }
   keep_split_off_without_owner();
   for (const Outlet& outlet : outlets())
-    if (store_->queues_of(outlet.key).size() > logs_before[outlet.key])
-      rewind_if_failing(outlet, *store_, leads_to_components_ ? 0s : 2s);
+    if (divides_backlogs_ && store_->queues_of(outlet.key).size() > logs_before[outlet.key])
+      rewind_if_failing(outlet, *store_);
   if (!is_new_ || !orphans_seen_) return;
   (void)context_.files->remove(store_->folder() + new_queue_mark);
   set_age(StoredData::Claim::Age::has_looked);
