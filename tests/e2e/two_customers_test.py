@@ -1,5 +1,6 @@
 """Two pipelines swap their labels, or one takes the label of the other. Nothing of a customer may reach the other one."""
 import collections
+import concurrent.futures
 import contextlib
 import gzip
 import http.client
@@ -157,6 +158,18 @@ class OnlyTheAddressDiffers(StoreStory):
         clients, config = self.start_without_queues()
         self.reload(config(x="a_moved", y="b"))
         self.check_requests({"a_moved": clients["a"].acknowledged, "b": clients["b"].acknowledged})
+
+    def test_a_waiting_client_succeeds_when_the_backend_of_an_exporter_without_a_queue_moves(self):
+        client = Client("spans")
+        config = lambda site: client.receiver(f"{EXPORTER}.x") + exporter("x", self.backend.url(site), "enabled = false")
+        self.backend.own_status["moved"] = 200
+        self.start(config("a"))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            answer = pool.submit(client.offer)
+            eventually(lambda: self.backend.failures)
+            self.reload(config("moved"))
+            self.assertTrue(answer.result())
+        self.check_requests({"moved": client.acknowledged})
 
     def start_scraping_without_queues(self):
         """Returns the (site, customer, scrape) of all attempts, and a function that gives customers and their sites to labels."""

@@ -50,15 +50,14 @@ outgoing::Answer answer_for(Refusal refusal, const RequestTransport::Options& op
           .is_internal_error = is_server_error(code) && options.is_exporter};
 }
 
-// A new address or token may be another customer's. The source of an unqueued request knows best,
-// so it gets the request back. Without a source, only another pipeline's destination is ruled out.
-// Returns nothing while a load leaves that open.
+// A new address or token may be another customer's. A queue in front can judge that itself, so it
+// gets an unqueued request back. Other sources may not retry, so only another pipeline's
+// destination is ruled out for them. Returns nothing while a load leaves that open.
 std::optional<bool> must_give_up(const queue::Record& record, Waiter waiter,
-                                 std::optional<uint64_t> tried_destination,
-                                 const RequestTransport::Options& options) {
-  if (record.log != nullptr || !tried_destination || *tried_destination == options.destination)
-    return false;
-  return waiter == Waiter::nobody ? options.has_changed_pipeline() : true;
+                                 const RequestTransport::Predecessor& predecessor) {
+  if (record.log != nullptr || record.header.sequence >= predecessor.requests_end) return false;
+  if (waiter == Waiter::queue || waiter == Waiter::failover) return true;
+  return predecessor.is_other_pipeline();
 }
 
 // Hides tokens that clients put in attributes. Quotes inside JSON strings are escaped, so they
@@ -113,7 +112,6 @@ struct RequestTransport::Progress {
   std::shared_ptr<void> kept;
   Refusal refusal;                           // The last attempt's refusal.
   std::weak_ptr<RequestSender> sender = {};  // The last attempt's sender.
-  std::optional<uint64_t> destination = {};
 
   bool has_finished_parts() const { return parts_sent > 0 || left_out.done_pieces > 0; }
 };
@@ -136,7 +134,7 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   if (!*attempt.progress) *attempt.progress = std::make_shared<Progress>();
   Progress& progress = *static_cast<Progress*>(attempt.progress->get());
   const Waiter waiter = options_.results.waiter_of(*attempt.record);
-  const auto is_given_up = must_give_up(*attempt.record, waiter, progress.destination, options_);
+  const auto is_given_up = must_give_up(*attempt.record, waiter, options_.predecessor);
   if (!withheld_from || !is_given_up.has_value()) {
     co_await sleep_for(load_poll, stop);
     co_return outgoing::Answer{.verdict = Verdict::again_at_once};
@@ -148,7 +146,6 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   // If the exporter's arguments have changed, the request restarts, unless parts were delivered.
   if (progress.sender.lock() != options_.sender && !progress.has_finished_parts()) progress = {};
   progress.sender = options_.sender;
-  progress.destination = options_.destination;
   const auto client =
       client_of_record(options_.withholds ? content.client : otlp::without_withheld(content.client),
                        *withheld_from, options_.results);

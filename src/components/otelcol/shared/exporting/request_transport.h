@@ -41,6 +41,12 @@ class RecordResults {
 
 class RequestTransport final : public outgoing::Transport, private outgoing::SendObserver {
  public:
+  // Describes the last change of an exporter's address or token.
+  struct Predecessor {
+    uint64_t requests_end = 0;  // Unqueued requests with a lower sequence were taken before it.
+    // Tells whether the former destination is another pipeline's. It returns nothing during a load.
+    std::function<std::optional<bool>()> is_other_pipeline = nullptr;
+  };
   struct Options {
     otlp::Signal signal;
     std::shared_ptr<RequestSender> sender;
@@ -52,9 +58,7 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     bool has_waiting_sources = false;
     bool withholds = false;  // The next components learn which destinations must not get a record.
     uint64_t destination = 0;  // The exporter's id, from outgoing::number_of().
-    // Tells whether an exporter's destination has taken the place of another pipeline's. It returns
-    // nothing during a load.
-    std::function<std::optional<bool>()> has_changed_pipeline = nullptr;
+    Predecessor predecessor = {};
   };
   explicit RequestTransport(Options options);
 

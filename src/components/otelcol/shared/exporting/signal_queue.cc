@@ -273,19 +273,19 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
     batcher_->close_all();
   }
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
-  std::function<std::optional<bool>()> has_changed_pipeline;
-  if (settings_.sender) {
-    has_changed_pipeline = [stored = context_.stored, former, next = destinations_] {
-      if (stored != nullptr && stored->is_loading()) return std::optional<bool>();
-      return std::optional(stored != nullptr && stored->changes_pipeline(former, next));
-    };
+  if (settings_.sender && context_.stored != nullptr && former != destinations_) {
+    predecessor_ = {
+        first_unqueued + unqueued_, [stored = context_.stored, former, next = destinations_] {
+          return stored->is_loading() ? std::nullopt
+                                      : std::optional(stored->changes_pipeline(former, next));
+        }};
   }
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, settings_.outputs[i].sender, options_.observer, *this, context_.logger,
         settings_.sender != nullptr, !queue.enabled || queue.wait_for_result,
         context_.stored == nullptr || !context_.stored->sends_by_command(),
-        number_of(settings_.destination), has_changed_pipeline});
+        number_of(settings_.destination), predecessor_});
     static_cast<outgoing::RetryPolicy&>(*transport) = settings_.retry.policy();
     transport->concurrency = queue.concurrency();
     // Backends refuse a point that is older than the last one of its series. A user who sets the

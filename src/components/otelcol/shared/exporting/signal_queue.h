@@ -109,6 +109,8 @@ class SignalQueue final : private RecordResults {
     size_t uncounted_items = 0;       // Items to count as accepted unless they are refused.
   };
   struct Gauges;
+  // Requests that bypass the log are numbered from here, so that no record has the same sequence.
+  static constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
   // The following methods are defined in signal_queue_input.cc.
   Result<> admit(const otlp::Batch& batch) REQUIRES(mutex_);
@@ -174,7 +176,8 @@ class SignalQueue final : private RecordResults {
   // The key is the log and the record's sequence number.
   std::map<std::pair<const queue::Log*, uint64_t>, Awaited> awaited_ GUARDED_BY(mutex_);
   uint64_t unqueued_ GUARDED_BY(mutex_) = 0;  // Counts requests that bypassed the log.
-  StopSource log_ended_ GUARDED_BY(mutex_);   // Stops the task of `write_behind_`.
+  RequestTransport::Predecessor predecessor_ GUARDED_BY(mutex_);
+  StopSource log_ended_ GUARDED_BY(mutex_);  // Stops the task of `write_behind_`.
   StopSource reconfigured_ GUARDED_BY(mutex_);
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.
   enum class Replacement : unsigned char { none, announced, allowed };

@@ -27,8 +27,6 @@ constexpr uint64_t held_bytes_max = uint64_t{256} << 20;
 // Requests that bypass the queue wait in memory. They may be far larger than what was pushed, and
 // stay when their clients leave.
 constexpr uint64_t unqueued_bytes_max = uint64_t{512} << 20;
-// Requests that aren't in a log get sequence numbers from this value on.
-constexpr uint64_t first_unqueued = uint64_t{1} << 63;
 
 Refusal stop_refusal() { return {.message = "the exporter has stopped"}; }
 
