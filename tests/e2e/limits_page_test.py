@@ -91,6 +91,8 @@ LIMITS = [
     ("| `loki.source.gelf`", "components/loki/source/gelf", "message_bytes_max waiting_bytes_max"),
     ("| `loki.source.syslog`", "components/loki/source/syslog", "line_bytes_max"),
     ("| `otelcol.receiver.datadog`", "components/otelcol/shared/receiving", "body_default_max"),
+    ("query for acknowledgements", "components/otelcol/receiver/splunkhec", "ack_ids_max"),
+    ("cookies that an", "components/otelcol/shared/exporting", "cookies_bytes_max"),
     ("| `otelcol.receiver.fluentforward`", "components/otelcol/receiver/fluentforward", "event_bytes_max"),
     ("| `prometheus.exporter.catchpoint`", "components/prometheus/exporter/catchpoint", "webhook_size_max"),
     ("| `prometheus.exporter.statsd`", "components/prometheus/exporter/statsd", "series_default_max"),

@@ -6,6 +6,21 @@
 #include "base/text.h"
 
 namespace alloy::app {
+namespace {
+
+// Tells whether a field of a JSON or logfmt line begins with `key`, which includes its ':' or '='.
+bool has_key(std::string_view line, std::string_view key) {
+  bool is_quoted = false;
+  for (size_t i = 0; i < line.size(); ++i) {
+    const bool begins_field = i == 0 || std::string_view(" {,").contains(line[i - 1]);
+    if (!is_quoted && begins_field && line.substr(i).starts_with(key)) return true;
+    if (line[i] == '"') is_quoted = !is_quoted;
+    if (line[i] == '\\') ++i;
+  }
+  return false;
+}
+
+}  // namespace
 
 std::vector<std::string> LogOutputs::open(std::span<const std::string> paths) {
   constexpr std::string_view scheme = "file://";
@@ -24,6 +39,7 @@ std::vector<std::string> LogOutputs::open(std::span<const std::string> paths) {
   return warnings;
 }
 
+// Each key and each value is stored with a line break after it, since both formats escape those.
 void LogOutputs::set_fields(const YamlNode& fields) {
   const MutexLock lock(mutex_);
   logfmt_fields_.clear();
@@ -31,12 +47,12 @@ void LogOutputs::set_fields(const YamlNode& fields) {
   for (const YamlMember& field : fields.members) {
     std::string json;
     append_as_json(field.value, json);
-    append_json_string(json_fields_ += ',', field.key);
-    json_fields_ += ':' + json;
-    logfmt_fields_ += ' ';
+    append_json_string(json_fields_, field.key);
+    json_fields_ += ":\n" + json + '\n';
     for (const unsigned char c : field.key)
       logfmt_fields_ += c <= ' ' || c == '=' || c == '"' ? '_' : static_cast<char>(c);
-    append_quoted(logfmt_fields_ += '=', field.value.is_scalar() ? field.value.text : json);
+    append_quoted(logfmt_fields_ += "=\n", field.value.is_scalar() ? field.value.text : json);
+    logfmt_fields_ += '\n';
   }
 }
 
@@ -46,8 +62,12 @@ void LogOutputs::write(std::string_view line) {
   if (!json_fields_.empty()) {
     const bool is_json = line.starts_with('{');
     const size_t end = std::min(line.rfind(is_json ? '}' : '\n'), line.size());
-    longer = std::string(line).insert(end, is_json ? json_fields_ : logfmt_fields_);
-    line = longer;
+    longer = line.substr(0, end);
+    const auto parts = split(is_json ? json_fields_ : logfmt_fields_, '\n');
+    for (size_t i = 0; i + 1 < parts.size(); i += 2)
+      if (!has_key(line, parts[i]))
+        longer.append(is_json ? "," : " ").append(parts[i]).append(parts[i + 1]);
+    line = longer.append(line.substr(end));
   }
   bool is_written = false;
   for (const Stream& stream : streams_) is_written |= stream->write_or_skip(line).has_value();

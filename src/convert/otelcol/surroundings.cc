@@ -1,5 +1,7 @@
 #include "convert/otelcol/surroundings.h"
 
+#include <algorithm>
+#include <cctype>
 #include <set>
 
 #include <fmt/format.h>
@@ -9,6 +11,8 @@
 #include "base/text.h"
 #include "convert/otelcol/environment.h"
 #include "convert/otelcol/kinds.h"
+#include "convert/otelcol/settings_reader.h"
+#include "convert/otelcol/structure.h"
 #include "convert/otelcol/substitutes.h"
 #include "convert/otelcol/tolerated_mistakes.h"
 
@@ -124,6 +128,63 @@ void report_useless(YamlNode& root, Diagnostics& diagnostics) {
   }
 }
 
+// Checks the form [SCHEME://][USER@]HOST[:PORT], since this layer can't use the HTTP client's
+// parser.
+bool is_usable_proxy(std::string_view url) {
+  if (std::ranges::any_of(url, [](unsigned char c) { return c <= ' '; })) return false;
+  for (size_t at = url.find('%'); at != url.npos; at = url.find('%', at + 1))
+    if (url.substr(at + 1).find_first_not_of("0123456789abcdefABCDEF") < 2 || at + 2 >= url.size())
+      return false;
+  if (const size_t end = url.find("://"); end != url.npos) {
+    const std::string scheme = ascii::lower(url.substr(0, end));
+    if (scheme != "http" && scheme != "https" && !scheme.starts_with("socks")) return false;
+    url.remove_prefix(end + 3);
+  } else if (url.contains(':') && std::isalpha(static_cast<unsigned char>(url.front())) == 0) {
+    return false;  // As in Go, the part before the colon must be able to pass for a scheme.
+  }
+  url = url.substr(0, url.find_first_of("/?#"));
+  url.remove_prefix(url.rfind('@') + 1);
+  if (url.starts_with('[') != url.contains(']')) return false;
+  const size_t colon = url.ends_with(']') ? url.npos : url.rfind(':');
+  return !url.empty() &&
+         (colon == url.npos || url.find_first_not_of("0123456789", colon + 1) == url.npos);
+}
+
+// These values have the right type, so no schema objects. Earlier releases ran files with them.
+void report_wrong_values(YamlNode& root, Diagnostics& diagnostics) {
+  const auto warn = [&](Section section, const YamlMember* each, const YamlNode& value,
+                        std::string_view problem) {
+    diagnostics.add(Severity::warning,
+                    fmt::format("{}/{}: {}", name_of(section), each->key, problem), value.line);
+  };
+  for (const YamlMember* each : all_of_type(root, Section::receiver, "filestats")) {
+    for (const auto& [metric, known] :
+         {std::pair{"file.count", "file.include"}, std::pair{"file.ctime", "file.permissions"}}) {
+      const YamlNode& given = member_or_null(
+          member_or_null(member_or_null(each->value, "metrics"), metric), "attributes");
+      const YamlNode names = given.is_scalar() ? split_at_commas(given) : given;
+      for (const YamlNode& name : names.items)
+        if (name.is_scalar() && name.text != known && !has_variable(name.text))
+          warn(Section::receiver, each, name,
+               fmt::format("{} has no attribute {}; it is left out", metric, quote(name.text)));
+    }
+  }
+  for (const YamlMember* each : all_of_type(root, Section::receiver, "splunkhec")) {
+    const YamlNode& id = member_or_null(member_or_null(each->value, "ack"), "extension");
+    if (id.is_scalar() && !id.text.empty() && !is_in_service(root, Section::extension, id.text))
+      warn(Section::receiver, each, id,
+           fmt::format("the extension {} is not in use; senders get acknowledgements anyway",
+                       quote(id.text)));
+  }
+  for (YamlMember* each : all_of_type(root, Section::processor, "resourcedetection")) {
+    const YamlNode& url = member_or_null(each->value, "proxy_url");
+    if (!url.is_scalar() || url.text.empty() || has_variable(url.text) || is_usable_proxy(url.text))
+      continue;
+    warn(Section::processor, each, url, "proxy_url is not the URL of a proxy; it is left out");
+    Settings(each->value).remove("proxy_url");
+  }
+}
+
 }  // namespace
 
 std::span<const FeatureGate> feature_gates() { return gates; }
@@ -156,6 +217,7 @@ void apply_feature_gates(YamlNode& root, std::span<const std::string> flags,
 
 void fit_to_service(YamlNode& root, Diagnostics& diagnostics) {
   report_useless(root, diagnostics);
+  report_wrong_values(root, diagnostics);
   for (YamlMember* each : all_of_type(root, Section::exporter, "otlphttp"))
     complete_endpoints(root, *each);
   for (const char* type : {"otlphttp", "faro", "zipkin"})

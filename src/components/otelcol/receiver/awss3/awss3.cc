@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "base/contains.h"
 #include "base/memory/memory_limit.h"
 #include "base/text.h"
 #include "components/otelcol/receiver/awss3/bucket.h"
@@ -104,19 +103,15 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
                                              folder, place.file_prefix);
       read_lately.push_back(std::move(folder));
       if (read_lately.size() > remembered_max) read_lately.pop_front();
-      for (const auto signal : otlp::all_signals) {
-        if (!forwarder().has(signal)) continue;
-        co_await read_all(bucket, prefix, signal, stop);
-        if (stop.stop_requested()) co_return;
-      }
+      if (has_output()) co_await read_all(bucket, prefix, stop);
+      if (stop.stop_requested()) co_return;
     }
     logger().info("Finished reading telemetry",
                   {{"start_time", arguments->start_time}, {"end_time", arguments->end_time}});
   }
 
   // Reads all objects under the prefix, and resumes where it was after a failure.
-  Task<> read_all(std::shared_ptr<Bucket> bucket, std::string prefix, otlp::Signal signal,
-                  StopToken stop) {
+  Task<> read_all(std::shared_ptr<Bucket> bucket, std::string prefix, StopToken stop) {
     std::string token;
     PageTokens tokens;
     do {
@@ -131,11 +126,8 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
         // The configured prefix may name a signal too, so the rest of the name takes precedence.
         const std::string_view rest =
             std::string_view(name).substr(std::min(prefix.size(), name.size()));
-        const auto signals = signals_of(name, rest);
-        if (!contains(signals, signal)) continue;
-        while (!co_await read(bucket, name, signal, signals.back(), Refused::skipped, stop)) {
-          if (stop.stop_requested()) co_return;
-        }
+        if (!co_await ingest(bucket, name, signals_of(name, rest), Refused::skipped, stop))
+          co_return;
       }
       token = page->next;
       if (token.empty()) co_return;
@@ -164,9 +156,36 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
   // queue keeps the message about it, and hands it to others after a while.
   enum class Refused : uint8_t { skipped, kept };
 
+  // What has become of an object's signals so far.
+  struct Outcome {
+    size_t items = 0;
+    bool has_loss = false;
+  };
+
+  // Reads an object as each of the signals. Returns false after a stop, or if the queue should
+  // offer the object again.
+  Task<bool> ingest(std::shared_ptr<Bucket> bucket, std::string name,
+                    std::vector<otlp::Signal> signals, Refused refused, StopToken stop) {
+    Outcome outcome;
+    for (const auto signal : signals) {
+      while (!co_await read(bucket, name, signal, refused, &outcome, stop))
+        if (refused == Refused::kept || stop.stop_requested()) co_return false;
+    }
+    // Others skip or delete a tagged object. One without items may hold a signal that isn't read.
+    if (outcome.items == 0 || outcome.has_loss) co_return true;
+    if (const auto marked = co_await bucket->mark_ingested(name, stop); !marked)
+      logger().warn("can't tag an object", {{"key", name}, {"err", marked.error()}});
+    co_return true;
+  }
+
   // Returns false if the object should be tried again.
   Task<bool> read(std::shared_ptr<Bucket> bucket, std::string name, otlp::Signal signal,
-                  otlp::Signal last_signal, Refused refused, StopToken stop) {
+                  Refused refused, Outcome* outcome, StopToken stop) {
+    const auto lose = [&](std::string_view reason, std::string_view problem) {
+      drop(name, signal, reason, problem);
+      // An object that holds one signal may well be malformed as another.
+      if (reason != "malformed") outcome->has_loss = true;
+    };
     const auto is_ingested = co_await bucket->is_ingested(name, stop);
     if (is_ingested.value_or(false)) co_return true;
     Result<std::string> data;
@@ -176,7 +195,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       data = std::unexpected(is_ingested.error());
     if (stop.stop_requested()) co_return false;
     if (!data && data.error().kind() == ErrorKind::not_found) {
-      drop(name, signal, "gone", data.error().message());
+      lose("gone", data.error().message());
       co_return true;
     }
     // Under a memory limit, the object may fit later.
@@ -187,7 +206,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     if (is_large &&
         (limit == 0 || (large_answers_ >= attempts_max && resident_bytes() < limit / 5 * 4))) {
       large_answers_ = 0;
-      drop(name, signal, "too_large", data.error().message());
+      lose("too_large", data.error().message());
       co_return true;
     }
     if (!data && data.error().kind() == ErrorKind::invalid && refused == Refused::skipped) {
@@ -195,7 +214,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       const auto listed = co_await bucket->list(name, "", stop);
       if (stop.stop_requested()) co_return false;
       if (listed) {
-        drop(name, signal, "refused", data.error().message());
+        lose("refused", data.error().message());
         co_return true;
       }
     }
@@ -208,7 +227,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     if (kind.ends_with(".zst")) kind.remove_suffix(4);
     const bool is_json = kind.ends_with(".json");
     if (!is_json && !kind.ends_with(".binpb")) {
-      drop(name, signal, "unknown_format", "its name ends neither with .json nor with .binpb");
+      lose("unknown_format", "its name ends neither with .json nor with .binpb");
       co_return true;
     }
     // An object that exhausts memory would crash the program again after each start.
@@ -216,24 +235,18 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
     if (const std::string_view packing = packing_of(*data); !packing.empty())
       data = net::unpack_body(packing, *data, bytes_max);
     if (!data && data.error().kind() == ErrorKind::full) {
-      drop(name, signal, "too_large", data.error().message());
+      lose("too_large", data.error().message());
       co_return true;
     }
     if (data && is_json) data = wire::otlp_from_json(signal, *data);
     const Result<size_t> items =
         data ? otlp::check_and_count(signal, *data) : std::unexpected(data.error());
     if (!items) {
-      drop(name, signal, items.error().is_too_large() ? "too_large" : "malformed",
-           items.error().message());
+      lose(items.error().is_too_large() ? "too_large" : "malformed", items.error().message());
       co_return true;
     }
-    bool is_dropped = false;
-    if (!co_await pass_on(signal, *data, *items, "s3", stop, &is_dropped)) co_return false;
-    // An earlier tag would hide the object from the remaining signals.
-    if (is_dropped || signal != last_signal) co_return true;
-    if (const auto marked = co_await bucket->mark_ingested(name, stop); !marked)
-      logger().warn("can't tag an object", {{"key", name}, {"err", marked.error()}});
-    co_return true;
+    outcome->items += *items;
+    co_return co_await pass_on(signal, *data, *items, "s3", stop, &outcome->has_loss);
   }
 
   Task<> follow(std::shared_ptr<Bucket> bucket, std::shared_ptr<NoticeQueue> queue,
@@ -290,9 +303,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
       const DownloaderArguments& place = arguments->s3downloader;
       if (object.bucket != place.s3_bucket || !object.name.starts_with(place.s3_prefix)) continue;
       const auto signals = signals_of(object.name, object.name);
-      for (const auto signal : signals)
-        if (!co_await read(bucket, object.name, signal, signals.back(), Refused::kept, stop))
-          co_return;
+      if (!co_await ingest(bucket, object.name, signals, Refused::kept, stop)) co_return;
     }
     if (const auto removed = co_await queue->remove(notice->receipt, stop); !removed) {
       logger().warn("can't remove a message from the queue", {{"err", removed.error().message()}});

@@ -14,6 +14,8 @@
 namespace alloy::otelcol::receiver_splunkhec {
 namespace {
 
+constexpr ptrdiff_t ack_ids_max = 100'000;
+
 net::ServerResponse hec_answer(int status, std::string_view body) {
   net::ServerResponse response{.status = status, .body = std::string(body)};
   response.headers.add("Content-Type",
@@ -109,6 +111,8 @@ class EventService final : public HttpService {
   // A request only gets its id when its events are durable. Each id that was given out can
   // therefore be confirmed, and no channel needs any memory.
   net::ServerResponse confirm(std::string_view body) const {
+    // The ids are counted by their commas, since parsing alone takes many times the body's size.
+    if (std::ranges::count(body, ',') >= ack_ids_max) return hec_answer(400, invalid_format);
     const auto document = JsonDocument::parse(body);
     if (!document) return hec_answer(400, invalid_format);
     std::map<int64_t, bool> ids;

@@ -26,11 +26,15 @@ class CookieJar {
       const size_t equals = pair.find('=');
       if (equals == std::string_view::npos) continue;
       const std::string name(pair.substr(0, equals));
-      if (header.value.find("Max-Age=0") != std::string::npos) {
-        cookies_.erase(name);
-      } else {
-        cookies_[name] = pair.substr(equals + 1);
-      }
+      cookies_.erase(name);
+      if (pair.size() == equals + 1 || pair.size() > cookies_bytes_max ||
+          header.value.contains("Max-Age=0"))
+        continue;
+      size_t bytes = pair.size();
+      for (const auto& [other, value] : cookies_)
+        bytes += other.size() + value.size() + 3;  // "=; "
+      if (bytes > cookies_bytes_max) cookies_.clear();
+      cookies_[name] = pair.substr(equals + 1);
     }
   }
   void add_to(net::Headers& headers) const {
@@ -44,6 +48,9 @@ class CookieJar {
   }
 
  private:
+  // Servers refuse requests with a long header, and may set a new name in each answer.
+  static constexpr size_t cookies_bytes_max = 4 << 10;
+
   mutable Mutex mutex_;
   std::map<std::string, std::string> cookies_ GUARDED_BY(mutex_);
 };
