@@ -48,6 +48,8 @@ void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) 
   std::vector<QueuePointer> next;
   const MutexLock lock(mutex_);
   for (const auto& log : queues) {
+    // The sender may have finished a log since the list was made, and would wait for it for ever.
+    if (log != queues.back() && !log->has_reader(key_)) continue;
     const auto known = std::ranges::find(queues_, log, &SentQueue::log);
     const bool is_valid =
         known != queues_.end() && !((*known)->reader && (*known)->reader->is_removed());
@@ -365,6 +367,10 @@ void Sender::finish_if_sent(const QueuePointer& source) {
   const std::string key = key_;
   lock.unlock();
   if (options_.finish) options_.finish(source->log, key);
+  lock.lock();
+  // set_queues() may have put the log back before its reader was removed.
+  if (!source->log->has_reader(key))
+    std::erase_if(queues_, [&](const QueuePointer& each) { return each->log == source->log; });
   changed_->notify();  // The sender can now read its next log.
 }
 

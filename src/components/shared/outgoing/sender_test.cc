@@ -95,6 +95,29 @@ TEST_CASE_FIXTURE(SenderFixture, "the log behind a finished one isn't overtaken 
   CHECK(transport->first_payload == "older");
 }
 
+TEST_CASE_FIXTURE(SenderFixture,
+                  "a finished log that an outdated list brings back holds up no other") {
+  const std::vector logs = {log, *queue::Log::open({.folder = "newer", .files = &files})};
+  logs.back()->add_reader("e");
+  logs.back()->append({.counts = {1}}, "record");
+  bool is_list_late = false;
+  SUBCASE("the list comes while the log is being finished") { is_list_late = false; }
+  SUBCASE("the list comes afterwards") { is_list_late = true; }
+  Sender::Options options{.clock = clock, .executor = executor.any()};
+  options.finish = [&](const std::shared_ptr<queue::Log>& finished, const std::string& key) {
+    if (!is_list_late) sender->set_queues(logs);
+    finished->remove_reader(key);
+  };
+  sender = std::make_shared<Sender>(std::move(options), "e");
+  sender->set_destination(transport);
+  sender->set_queues(logs);
+  tasks.spawn(Sender::run(sender, stop.get_token()));
+  REQUIRE(eventually(1ms, [&] { return transport->answers == 1; }));
+  sender->set_queues(logs);
+  logs.back()->append({.counts = {1}}, "record");
+  CHECK(eventually(1ms, [&] { return transport->answers == 2; }));
+}
+
 TEST_CASE_FIXTURE(SenderFixture, "a record is tried again if its attempt was cancelled") {
   transport->script = [](const Transport::Attempt& attempt) {
     return Answer{attempt.number == 0 ? Answer::Verdict::stopped : Answer::Verdict::delivered};
