@@ -12,7 +12,7 @@ from backlogs_test import BATCH, ITEMS, LOKI, SAMPLER
 from http_targets import Quiet, Server, Sink
 from peers import ALLOY, Alloy, Story, eventually
 from simulated_graph import block
-from stores import EXPORTER, FLAGS, Client, StoreStory, all_stores, endpoint, exporter, processor
+from stores import EXPORTER, FLAGS, LATE_REFUSAL, Client, StoreStory, all_stores, endpoint, exporter, processor
 
 
 class OnlyTheAddressDiffers(StoreStory):
@@ -170,6 +170,35 @@ class OnlyTheAddressDiffers(StoreStory):
             self.reload(config("moved"))
             self.assertTrue(answer.result())
         self.check_requests({"moved": client.acknowledged})
+
+    def start_hanging_request(self):
+        """Returns a client of the site "a", its coming answer, and a function that gives sites to the labels x and y."""
+        client = Client("spans")
+        config = lambda x, y: client.receiver(f"{EXPORTER}.x") + "".join(
+            exporter(label, self.backend.url(site), "enabled = false") for label, site in (("x", x), ("y", y)))
+        self.backend.status, self.backend.own_status["a"] = 200, LATE_REFUSAL
+        self.start(config("a", "b"))
+        answer = self.enter(concurrent.futures.ThreadPoolExecutor()).submit(client.offer)
+        self.addCleanup(self.backend.may_refuse.set)
+        eventually(lambda: self.backend.failures)
+        self.backend.own_status.clear()
+        return client, answer, config
+
+    def test_a_request_that_outlasts_a_swap_and_a_move_stays_away_from_the_other_customer(self):
+        _, answer, config = self.start_hanging_request()
+        self.reload(config("b", "a"))
+        self.reload(config("b_moved", "a"))
+        self.backend.may_refuse.set()
+        self.assertFalse(answer.result())
+        self.check_arrivals({})
+
+    def test_a_request_that_outlasts_a_swap_and_its_rollback_arrives(self):
+        client, answer, config = self.start_hanging_request()
+        self.reload(config("b", "a"))
+        self.reload(config("a", "b"))
+        self.backend.may_refuse.set()
+        self.assertTrue(answer.result())
+        self.check_requests({"a": client.acknowledged})
 
     def start_scraping_without_queues(self):
         """Returns the (site, customer, scrape) of all attempts, and a function that gives customers and their sites to labels."""

@@ -50,16 +50,6 @@ outgoing::Answer answer_for(Refusal refusal, const RequestTransport::Options& op
           .is_internal_error = is_server_error(code) && options.is_exporter};
 }
 
-// A new address or token may be another customer's. A queue in front can judge that itself, so it
-// gets an unqueued request back. Other sources may not retry, so only another pipeline's
-// destination is ruled out for them. Returns nothing while a load leaves that open.
-std::optional<bool> must_give_up(const queue::Record& record, Waiter waiter,
-                                 const RequestTransport::Predecessor& predecessor) {
-  if (record.log != nullptr || record.header.sequence >= predecessor.requests_end) return false;
-  if (waiter == Waiter::queue || waiter == Waiter::failover) return true;
-  return predecessor.is_other_pipeline();
-}
-
 // Hides tokens that clients put in attributes. Quotes inside JSON strings are escaped, so they
 // can't mislead the search.
 std::string without_tokens(std::string_view json) {
@@ -134,7 +124,7 @@ Task<outgoing::Answer> RequestTransport::send(Attempt attempt, StopToken stop) c
   if (!*attempt.progress) *attempt.progress = std::make_shared<Progress>();
   Progress& progress = *static_cast<Progress*>(attempt.progress->get());
   const Waiter waiter = options_.results.waiter_of(*attempt.record);
-  const auto is_given_up = must_give_up(*attempt.record, waiter, options_.predecessor);
+  const auto is_given_up = options_.results.must_give_up(*attempt.record, options_.destination);
   if (!withheld_from || !is_given_up.has_value()) {
     co_await sleep_for(load_poll, stop);
     co_return outgoing::Answer{.verdict = Verdict::again_at_once};

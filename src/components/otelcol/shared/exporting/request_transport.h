@@ -2,7 +2,6 @@
 // telemetry.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 
@@ -32,6 +31,9 @@ class RecordResults {
   // Returns the numeric ids (outgoing::number_of()) of all current destinations.
   virtual std::vector<uint64_t> destination_numbers() const = 0;
   virtual Waiter waiter_of(const queue::Record& record) const = 0;
+  // Tells whether a request that is in no queue must not go to this destination, since it was taken
+  // for another one. Returns nothing while a load leaves that open.
+  virtual std::optional<bool> must_give_up(const queue::Record& record, uint64_t destination) = 0;
   // Reports that all or part of a record is given up. Returns true if its source will retry.
   virtual bool refused(const queue::Record& record, const Refusal& refusal) = 0;
   virtual void settled(const queue::Record& record) = 0;
@@ -41,12 +43,6 @@ class RecordResults {
 
 class RequestTransport final : public outgoing::Transport, private outgoing::SendObserver {
  public:
-  // Describes the last change of an exporter's address or token.
-  struct Predecessor {
-    uint64_t requests_end = 0;  // Unqueued requests with a lower sequence were taken before it.
-    // Tells whether the former destination is another pipeline's. It returns nothing during a load.
-    std::function<std::optional<bool>()> is_other_pipeline = nullptr;
-  };
   struct Options {
     otlp::Signal signal;
     std::shared_ptr<RequestSender> sender;
@@ -58,7 +54,6 @@ class RequestTransport final : public outgoing::Transport, private outgoing::Sen
     bool has_waiting_sources = false;
     bool withholds = false;  // The next components learn which destinations must not get a record.
     uint64_t destination = 0;  // The exporter's id, from outgoing::number_of().
-    Predecessor predecessor = {};
   };
   explicit RequestTransport(Options options);
 

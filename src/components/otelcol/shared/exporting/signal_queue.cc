@@ -122,6 +122,10 @@ void SignalQueue::configure(Settings settings) {
       (settings.queue.batch != settings_.queue.batch || has_new_destination || outputs.empty()))
     batcher_->close_all();
   store_before_replacement(settings);
+  if (has_new_destination && settings_.sender && context_.stored != nullptr) {
+    changes_.add(first_unqueued + unqueued_, settings_.destination, settings.destination);
+    changes_.judge(*context_.stored);
+  }
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
@@ -193,6 +197,7 @@ void SignalQueue::follow_replacement() {
 void SignalQueue::settle(outgoing::Settling step) {
   const MutexLock lock(mutex_);
   if (running_ && context_.stored != nullptr) follow(Graph::complete);
+  if (context_.stored != nullptr) changes_.judge(*context_.stored);
   const bool was_undecided = queue_.has_undecided_backlog();
   queue_.settle(step);
   if (was_undecided) fail_lost_records();
@@ -273,19 +278,12 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
     batcher_->close_all();
   }
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
-  if (settings_.sender && context_.stored != nullptr && former != destinations_) {
-    predecessor_ = {
-        first_unqueued + unqueued_, [stored = context_.stored, former, next = destinations_] {
-          return stored->is_loading() ? std::nullopt
-                                      : std::optional(stored->changes_pipeline(former, next));
-        }};
-  }
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, settings_.outputs[i].sender, options_.observer, *this, context_.logger,
         settings_.sender != nullptr, !queue.enabled || queue.wait_for_result,
         context_.stored == nullptr || !context_.stored->sends_by_command(),
-        number_of(settings_.destination), predecessor_});
+        number_of(settings_.destination)});
     static_cast<outgoing::RetryPolicy&>(*transport) = settings_.retry.policy();
     transport->concurrency = queue.concurrency();
     // Backends refuse a point that is older than the last one of its series. A user who sets the
@@ -313,6 +311,8 @@ void SignalQueue::open_log() {
     for (const auto& outlet : outlets_) log_->add_reader(outlet.key);
     batcher_->close_all();
   }
+  // A sender that gets a newer log may finish this one at once, so the open batch has to be in it.
+  if (log_ && queue_.store()->logs().back() != log_) batcher_->close_all();
   const auto logs = queue_.open_logs();
   for (size_t i = 0; i < logs.size() && settings_.queue.batch && !settings_.sender; ++i)
     note_if_direct(*context_.files, *logs[i], outlets_[i].key, settings_.outputs[i].name);

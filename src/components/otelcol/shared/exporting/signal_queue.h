@@ -13,6 +13,7 @@
 
 #include "base/mutex.h"
 #include "components/otelcol/shared/arguments/sending_arguments.h"
+#include "components/otelcol/shared/exporting/destination_changes.h"
 #include "components/otelcol/shared/exporting/request_transport.h"
 #include "components/shared/outgoing/storage/durable_queue.h"
 
@@ -128,6 +129,7 @@ class SignalQueue final : private RecordResults {
   void admit_blocked() REQUIRES(mutex_);
   void store_before_replacement(const Settings& next) REQUIRES(mutex_);
   Waiter waiter_of(const queue::Record& record) const override;
+  std::optional<bool> must_give_up(const queue::Record& record, uint64_t destination) override;
   bool refused(const queue::Record& record, const Refusal& refusal) override;
   void settled(const queue::Record& record) override;
   void dropped() override;
@@ -176,7 +178,7 @@ class SignalQueue final : private RecordResults {
   // The key is the log and the record's sequence number.
   std::map<std::pair<const queue::Log*, uint64_t>, Awaited> awaited_ GUARDED_BY(mutex_);
   uint64_t unqueued_ GUARDED_BY(mutex_) = 0;  // Counts requests that bypassed the log.
-  RequestTransport::Predecessor predecessor_ GUARDED_BY(mutex_);
+  DestinationChanges changes_ GUARDED_BY(mutex_);
   StopSource log_ended_ GUARDED_BY(mutex_);  // Stops the task of `write_behind_`.
   StopSource reconfigured_ GUARDED_BY(mutex_);
   std::optional<StopSource> running_ GUARDED_BY(mutex_);  // Stops the tasks after the drain.

@@ -337,6 +337,20 @@ Waiter SignalQueue::waiter_of(const queue::Record& record) const {
   return found != awaited_.end() ? found->second.waiter : Waiter::nobody;
 }
 
+// A queue in front can judge a new address or token itself, so it gets its request back. Other
+// sources may not retry, so only another pipeline's destination is ruled out for them.
+std::optional<bool> SignalQueue::must_give_up(const queue::Record& record, uint64_t destination) {
+  if (record.log != nullptr || context_.stored == nullptr) return false;
+  using enum DestinationChanges::Relation;
+  const Waiter waiter = waiter_of(record);
+  const MutexLock lock(mutex_);
+  changes_.judge(*context_.stored);
+  const auto relation = changes_.relation_to(destination, record.header.sequence);
+  if (relation == same) return false;
+  if (waiter == Waiter::queue || waiter == Waiter::failover) return true;
+  return relation == undecided ? std::nullopt : std::optional(relation == other_pipeline);
+}
+
 bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
   const MutexLock lock(mutex_);
   const auto found = awaited_.find({record.log, record.header.sequence});
