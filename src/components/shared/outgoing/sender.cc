@@ -61,7 +61,10 @@ void Sender::set_queues(const std::vector<std::shared_ptr<queue::Log>>& queues) 
   changed_->notify();
 }
 
-void Sender::hold() { is_held_ = true; }
+void Sender::hold() {
+  const MutexLock lock(mutex_);  // No reader is opened after the return.
+  is_held_ = true;
+}
 
 void Sender::set_horizon(TenantTimes horizon) {
   const MutexLock lock(mutex_);

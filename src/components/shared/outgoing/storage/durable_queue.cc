@@ -397,6 +397,9 @@ std::vector<DurableQueue::Outlet> DurableQueue::set_outputs(const std::vector<Ou
   for (Undecided& each : std::span(undecided_).subspan(known))
     for (const std::string& key : keys.next)
       if (!former_keys.contains(key)) each.newcomers.push_back(key);
+  // A sender that opened its reader during a rename would get a new one, at the end of the log.
+  for (const RunningOutlet& outlet : outlets_)
+    if (!contains(keys.next, outlet.key)) outlet.sender->hold();
   split_off_.merge(store_->pass_on(former_keys, shared_));
   std::vector<RunningOutlet> gone = replace_outlets(outputs, keys, heirs);
   const bool is_running = is_running_;
