@@ -178,6 +178,55 @@ class Tenants(Story):
             self.assertEqual([labels for labels in sink.labels if f'team="{team}"' not in labels], [])
 
 
+class TwoPipelines(Tenants):
+    """The customers' writers run side by side, and differ only in their address."""
+
+    def config(self, source, name, team, tenant, writers="ab"):
+        return source(self.folder, name, team).replace("loki.write.out", f"loki.write.{tenant}") + "".join(
+            f'loki.write "{each}" {{\nendpoint {{\nurl = "{self.sinks[each].url}"\nbatch_wait = "50ms"\n}}\n}}\n' for each in writers)
+
+    def start(self, config):
+        self.alloy = self.enter(Alloy(self.folder, config, ["--stability.level=experimental"]))
+
+    def await_end_of_first(self):
+        eventually(lambda: "a removed target" in self.alloy.log() or self.lines_of("b", "first"))
+        eventually(lambda: self.lines_of("b", "second"), what="the other customer's file")
+        self.assertEqual(self.alloy.stop(), 0)
+        self.assertEqual(self.lines_of("b", "first")[:1], [])
+
+    @for_each([file, matched_file])
+    def the_rest_of_a_file_stays_away_from_the_writer_that_its_source_turns_to(self, source):
+        (self.folder / "first.log").write_text("".join(f"first {number} {'x' * 100}\n" for number in range(30_000)))
+        (self.folder / "second.log").write_text("second 0\n")
+        self.sinks["a"].status = 503
+        self.start(self.config(source, "first", "a", "a").replace("batch_wait", SMALL_QUEUE))
+        eventually(lambda: self.alloy.metric_sum("alloy_writer_received_entries_total"), what="the first lines")
+        self.assertEqual(self.alloy.reload(self.config(source, "second", "b", "b").replace("batch_wait", SMALL_QUEUE))[0], 200)
+        self.await_end_of_first()
+
+    def test_lines_of_a_customer_who_is_removed_at_a_restart_stay_away_from_the_other(self):
+        for name in ("first", "second"):
+            (self.folder / f"{name}.log").write_text(f"{name} 0\n")
+        self.start(self.config(file, "first", "a", "a"))
+        eventually(lambda: self.lines_of("a", "first"))
+        self.assertEqual(self.alloy.stop(), 0)
+        with open(self.folder / "first.log", "a") as log:
+            log.write("first 1\n")
+        self.start(self.config(file, "second", "b", "b", writers="b"))
+        self.await_end_of_first()
+
+    def test_the_rest_of_a_removed_file_follows_a_writer_that_moves_to_the_other_address(self):
+        for name in ("first", "second"):
+            (self.folder / f"{name}.log").write_text(f"{name} 0\n")
+        self.start(self.config(file, "first", "a", "a"))
+        eventually(lambda: self.lines_of("a", "first"))
+        self.assertEqual(self.alloy.stop(), 0)
+        with open(self.folder / "first.log", "a") as log:
+            log.write("first 1\n")
+        self.start(self.config(file, "second", "a", "a").replace(self.sinks["a"].url, self.sinks["b"].url))
+        eventually(lambda: self.lines_of("b", "first") == ["first 1"])
+
+
 class Files(Tenants):
     def setUp(self):
         super().setUp()

@@ -202,7 +202,7 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   bool has_waited = false;
   std::string route = self->route_.key();
   const std::string owner = read_for ? *read_for : route;
-  for (; !outgoing::has_replacement({owner}, {route}); route = self->route_.key()) {
+  for (; owner == route || !self->route_.replaces(owner); route = self->route_.key()) {
     attempt->owner = route;
     Result<> result = self->has_lines_set_aside(route)
                           ? fail("earlier lines wait for receivers", ErrorKind::full)

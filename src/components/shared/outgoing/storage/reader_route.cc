@@ -36,6 +36,19 @@ void SourceRoute::set_receivers(std::vector<LogsReceiverPointer> receivers, Pend
   follow();
 }
 
+bool SourceRoute::changes_pipeline(const std::string& former_key,
+                                   const std::string& next_key) const {
+  return stored_ != nullptr && former_key != next_key &&
+         stored_->changes_pipeline(destinations_of_reader(former_key),
+                                   destinations_of_reader(next_key));
+}
+
+// During a load, a backend that moves may look like another pipeline's, so readers only pause then.
+bool SourceRoute::replaces(const std::string& former_key) const {
+  return route_.replaces(former_key) ||
+         (stored_ != nullptr && !stored_->is_loading() && changes_pipeline(former_key, key()));
+}
+
 // Targets become pending during a load, so pending_ must be checked after is_loading().
 bool SourceRoute::is_undecided() const {
   return stored_ != nullptr && (stored_->is_loading() || pending_.use_count() > 1);
@@ -53,7 +66,8 @@ SourceRoute::Followed SourceRoute::follow() {
   std::string present = route_.key();
   RuleDigests rules = this->rules();
   const bool has_lost_rule = !std::ranges::includes(rules, rules_);
-  if (is_undecided() && (has_lost_rule || has_replacement({*owner_}, {present}))) {
+  if (is_undecided() && (has_lost_rule || has_replacement({*owner_}, {present}) ||
+                         changes_pipeline(*owner_, present))) {
     const SteadyTime now = real_clock().steady();
     if (!waiting_since_) waiting_since_ = now;
     if (now - *waiting_since_ < wait_max)
@@ -75,7 +89,8 @@ LineOwner SourceRoute::owner() {
 Result<> SourceRoute::pass(const std::string& owner, const LogBatch& batch) {
   const LogReaders::Passing passing(readers_);
   const LineOwner present = this->owner();
-  if (present == nullptr || (*present != owner && has_replacement({owner}, {*present})))
+  if (present == nullptr || (*present != owner && has_replacement({owner}, {*present})) ||
+      changes_pipeline(owner, *present))
     return fail("the destination is changing", ErrorKind::full);
   return fanout_.receive(batch);
 }
@@ -122,7 +137,7 @@ std::optional<std::string> ReaderRoute::last_owner() const {
 bool ReaderRoute::is_cut_off() const {
   const std::optional<std::string> last = last_owner();
   const LineOwner present = last ? source_.owner() : nullptr;
-  return present && has_replacement({*last}, {*present});
+  return present && *present != *last && source_.replaces(*last);
 }
 
 }  // namespace alloy::outgoing

@@ -38,7 +38,8 @@ class SourceRoute {
   // locks of queues, and mustn't wait for a reload there.
   void end() { subscription_.reset(); }
   std::string key() const { return route_.key(); }
-  bool replaces(const std::string& former_key) const { return route_.replaces(former_key); }
+  // Tells whether another tenant, account or pipeline has replaced a destination in this key().
+  bool replaces(const std::string& former_key) const;
   RuleDigests rules() const { return way_.rules_on_the_way(); }
 
   // Returns the tenant or account of the lines being read, or null if the readers have to wait.
@@ -61,6 +62,7 @@ class SourceRoute {
     bool has_lost_rule = false;
   };
   Followed follow();
+  bool changes_pipeline(const std::string& former_key, const std::string& next_key) const;
 
   const StoredData* const stored_;  // Null, like readers_, if no runtime provides it.
   LogReaders* const readers_;

@@ -191,13 +191,13 @@ void StoredData::end_load() {
   if (!has_loaded_) {
     // The writers that the first load lacks were in use before it too, and only their folders tell.
     std::set<std::string> folders;
+    std::set<std::string> families;
     for (const std::shared_ptr<Claim>& claim : live_claims()) {
       MutexLock lock(mutex_);
-      if (claim->logins_.empty() || !claim->keys_before_load_ ||
-          claim->keys_before_load_->empty() ||
-          logins_in(*claim->keys_before_load_) == claim->logins_)
-        continue;
       const QueuePlace place = claim->place_;
+      if (claim->logins_.empty() ||
+          !families.insert(family_of(place.component) + place.inner).second)
+        continue;
       lock.unlock();
       for (std::string& relative : relatives_of(place.component))
         if (was_in_last_run(relative)) folders.insert(QueuePlace{relative, place.inner}.own());
