@@ -1,4 +1,4 @@
-// Remembers the changes of an exporter's address or token for requests that are in no queue. Such a
+// Remembers the changes of a queue's addresses or tokens for requests that are in no queue. Such a
 // request may outlast several changes, and must not reach another customer through any of them.
 #pragma once
 
@@ -9,7 +9,6 @@
 
 #include "components/shared/outgoing/storage/destination.h"
 #include "components/shared/outgoing/storage/stored_data.h"
-#include "components/shared/outgoing/storage/withholding.h"
 
 namespace alloy::otelcol {
 
@@ -17,8 +16,7 @@ namespace alloy::otelcol {
 class DestinationChanges {
  public:
   // Notes a change. The requests with a sequence below `requests_end` were taken before it.
-  void add(uint64_t requests_end, outgoing::DestinationIdentity former,
-           outgoing::DestinationIdentity next) {
+  void add(uint64_t requests_end, outgoing::OutputIdentity former, outgoing::OutputIdentity next) {
     constexpr size_t changes_max = 64;  // Requests time out long before so many reloads.
     if (changes_.size() == changes_max) changes_.pop_front();
     changes_.push_back({requests_end, std::move(former), std::move(next)});
@@ -30,32 +28,37 @@ class DestinationChanges {
     if (stored.is_loading()) return;
     for (Change& change : changes_) {
       if (!change.is_other_pipeline)
-        change.is_other_pipeline = stored.are_of_two_pipelines(change.former, change.next);
+        change.is_other_pipeline = stored.changes_pipeline(change.former, change.next);
     }
   }
 
-  enum class Relation : unsigned char { same, moved, other_pipeline, undecided };
-  // Tells how a destination, given by its outgoing::number_of(), relates to the one for which the
-  // request was taken.
-  Relation relation_to(uint64_t destination, uint64_t sequence) const {
-    const auto first = std::ranges::upper_bound(changes_, sequence, {}, &Change::requests_end);
-    if (first == changes_.end() || outgoing::number_of(first->former) == destination)
-      return Relation::same;
-    Relation relation = Relation::moved;
-    for (auto change = first; change != changes_.end(); ++change) {
-      if (!change->is_other_pipeline) return Relation::undecided;
-      if (*change->is_other_pipeline) relation = Relation::other_pipeline;
+  // Returns the destinations for which a request was taken, or null if none has changed since.
+  const outgoing::OutputIdentity* taken_for(uint64_t sequence) const {
+    const auto first = first_after(sequence);
+    return first == changes_.end() ? nullptr : &first->former;
+  }
+  // Tells whether any change since the request has led to another pipeline. Returns nothing while a
+  // load leaves that open.
+  std::optional<bool> has_changed_pipeline(uint64_t sequence) const {
+    bool has_changed = false;
+    for (auto change = first_after(sequence); change != changes_.end(); ++change) {
+      if (!change->is_other_pipeline) return std::nullopt;
+      has_changed |= *change->is_other_pipeline;
     }
-    return relation;
+    return has_changed;
   }
 
  private:
   struct Change {
     uint64_t requests_end = 0;
-    outgoing::DestinationIdentity former;
-    outgoing::DestinationIdentity next;
+    outgoing::OutputIdentity former;
+    outgoing::OutputIdentity next;
     std::optional<bool> is_other_pipeline = std::nullopt;
   };
+
+  std::deque<Change>::const_iterator first_after(uint64_t sequence) const {
+    return std::ranges::upper_bound(changes_, sequence, {}, &Change::requests_end);
+  }
 
   std::deque<Change> changes_;
 };

@@ -122,10 +122,6 @@ void SignalQueue::configure(Settings settings) {
       (settings.queue.batch != settings_.queue.batch || has_new_destination || outputs.empty()))
     batcher_->close_all();
   store_before_replacement(settings);
-  if (has_new_destination && settings_.sender && context_.stored != nullptr) {
-    changes_.add(first_unqueued + unqueued_, settings_.destination, settings.destination);
-    changes_.judge(*context_.stored);
-  }
   std::swap(settings_, settings);
   gauges_->capacity = static_cast<double>(settings_.queue.queue_size);
   set_outputs(outputs);
@@ -278,6 +274,8 @@ void SignalQueue::set_outputs(const std::vector<outgoing::DurableQueue::Output>&
     batcher_->close_all();
   }
   outlets_ = queue_.set_outputs(outputs, batcher_ && batcher_->has_open() ? a_batch : nothing);
+  if (settings_.sender && !former.empty() && former != destinations_)
+    changes_.add(first_unqueued + unqueued_, former, destinations_);
   for (size_t i = 0; i < outlets_.size(); ++i) {
     auto transport = std::make_shared<RequestTransport>(RequestTransport::Options{
         options_.signal, settings_.outputs[i].sender, options_.observer, *this, context_.logger,

@@ -341,14 +341,17 @@ Waiter SignalQueue::waiter_of(const queue::Record& record) const {
 // sources may not retry, so only another pipeline's destination is ruled out for them.
 std::optional<bool> SignalQueue::must_give_up(const queue::Record& record, uint64_t destination) {
   if (record.log != nullptr || context_.stored == nullptr) return false;
-  using enum DestinationChanges::Relation;
   const Waiter waiter = waiter_of(record);
   const MutexLock lock(mutex_);
-  changes_.judge(*context_.stored);
-  const auto relation = changes_.relation_to(destination, record.header.sequence);
-  if (relation == same) return false;
+  const outgoing::OutputIdentity* const original = changes_.taken_for(record.header.sequence);
+  if (original == nullptr) return false;
+  // The sender of a replaced backend keeps its address, but one to components follows the graph.
+  if (settings_.destinations ? *original == destinations_
+                             : number_of(original->front()) == destination)
+    return false;
   if (waiter == Waiter::queue || waiter == Waiter::failover) return true;
-  return relation == undecided ? std::nullopt : std::optional(relation == other_pipeline);
+  changes_.judge(*context_.stored);
+  return changes_.has_changed_pipeline(record.header.sequence);
 }
 
 bool SignalQueue::refused(const queue::Record& record, const Refusal& refusal) {
