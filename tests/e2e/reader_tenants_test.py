@@ -182,7 +182,7 @@ class TwoPipelines(Tenants):
     """The customers' writers run side by side, and differ only in their address."""
 
     def config(self, source, name, team, tenant, writers="ab"):
-        return source(self.folder, name, team).replace("loki.write.out", f"loki.write.{tenant}") + "".join(
+        return source(getattr(self, "place", self.folder), name, team).replace("loki.write.out", f"loki.write.{tenant}") + "".join(
             f'loki.write "{each}" {{\nendpoint {{\nurl = "{self.sinks[each].url}"\nbatch_wait = "50ms"\n}}\n}}\n' for each in writers)
 
     def start(self, config):
@@ -203,6 +203,21 @@ class TwoPipelines(Tenants):
         eventually(lambda: self.alloy.metric_sum("alloy_writer_received_entries_total"), what="the first lines")
         self.assertEqual(self.alloy.reload(self.config(source, "second", "b", "b").replace("batch_wait", SMALL_QUEUE))[0], 200)
         self.await_end_of_first()
+
+    def test_a_container_that_stays_loses_no_line_when_its_source_turns_to_the_other_writer(self):
+        logs = self.enter(Logs())
+        self.addCleanup(logs.closing.set)
+        self.place = logs.address
+        config = lambda tenant: self.config(docker, "first", "a", tenant).replace("batch_wait", SMALL_QUEUE)
+        self.sinks["a"].status = 503
+        self.start(config("a"))
+        eventually(lambda: any(value for name, value in self.alloy.metrics().items() if name.startswith("alloy_data_refused")),
+                   what="a full queue")
+        self.assertEqual(self.alloy.reload(config("b"))[0], 200)
+        eventually(lambda: self.lines_of("b", "first"), what="lines for the other writer")
+        self.sinks["a"].status = 204
+        numbers = lambda: sorted(int(re.search(r"first (\d+)", line)[1]) for each in "ab" for line in self.lines_of(each, "first"))
+        eventually(lambda: self.lines_of("a", "first") and (found := numbers()) == list(range(found[0], found[0] + len(found))), what="all lines")
 
     def test_lines_of_a_customer_who_is_removed_at_a_restart_stay_away_from_the_other(self):
         for name in ("first", "second"):

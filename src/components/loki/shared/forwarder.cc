@@ -176,6 +176,29 @@ bool Forwarder::hold(Attempt& attempt, std::span<const LogEntry> entries) {
   return false;
 }
 
+// Waits until an accepted batch is durable. Returns nothing if it was lost and must be sent again.
+// The timeout is Duration::max() unless a client waits for the answer.
+Task<std::optional<Result<>>> Forwarder::await_durable(std::shared_ptr<Forwarder> self,
+                                                       std::shared_ptr<Attempt> attempt,
+                                                       std::span<const LogEntry> entries,
+                                                       Duration timeout, StopToken stop) {
+  // The delivery has usually ended by now. An exporter that sends directly answers or stores the
+  // batch soon; a receiver that still holds it after that is waiting for more lines.
+  if (!attempt->get_settlement() && attempt->is_awaited())
+    (void)co_await attempt->settled.wait(stop, std::min(timeout, answer_time));
+  const auto hold = [&] { return self->hold(*attempt, entries); };
+  if (!attempt->get_settlement() && co_await run_blocking(self->executor_.blocking(), hold))
+    co_return Result<>();
+  if (!attempt->get_settlement()) (void)co_await attempt->settled.wait(stop, timeout);
+  const auto settled = attempt->get_settlement();
+  if (!settled) co_return Result<>(fail("not durable in time", ErrorKind::timeout));
+  if (settled->outcome == Delivery::Outcome::delivered) co_return Result<>();
+  if (!settled->refusal.is_permanent) co_return std::nullopt;
+  // A permanently refused batch has been counted and isn't retried. Only a client is told.
+  if (timeout == Duration::max()) co_return Result<>();
+  co_return Result<>(fail(settled->refusal.message, ErrorKind::invalid));
+}
+
 Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
                                   std::span<const LogEntry> entries,
                                   [[maybe_unused]] std::shared_ptr<const void> memory,
@@ -202,7 +225,12 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
   bool has_waited = false;
   std::string route = self->route_.key();
   const std::string owner = read_for ? *read_for : route;
-  for (; owner == route || !self->route_.replaces(owner); route = self->route_.key()) {
+  // Only a reader knows whether its target has stayed. Other lines never change the pipeline.
+  const auto has_lost_owner = [&] {
+    if (!origin.reader) return owner != route && self->route_.replaces(owner);
+    return outgoing::has_replacement({owner}, {route}) || origin.reader->is_cut_off();
+  };
+  for (; !has_lost_owner(); route = self->route_.key()) {
     attempt->owner = route;
     Result<> result = self->has_lines_set_aside(route)
                           ? fail("earlier lines wait for receivers", ErrorKind::full)
@@ -220,20 +248,8 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
       delivery.reset();
       const Duration left =
           has_client ? std::max<Duration>(deadline - clock.steady(), 0s) : Duration::max();
-      // The delivery has usually ended by now. An exporter that sends directly answers or stores
-      // the batch soon; a receiver that still holds it after that is waiting for more lines.
-      if (!attempt->get_settlement() && attempt->is_awaited())
-        (void)co_await attempt->settled.wait(stop, std::min(left, answer_time));
-      const auto hold = [&] { return self->hold(*attempt, entries); };
-      if (!attempt->get_settlement() && co_await run_blocking(self->executor_.blocking(), hold))
-        co_return result;
-      if (!attempt->get_settlement()) (void)co_await attempt->settled.wait(stop, left);
-      const auto settled = attempt->get_settlement();
-      if (!settled) co_return fail("not durable in time", ErrorKind::timeout);
-      if (settled->outcome == Delivery::Outcome::delivered) co_return result;
-      // A permanently refused batch has been counted and isn't retried. Only a client is told.
-      if (settled->refusal.is_permanent)
-        co_return has_client ? fail(settled->refusal.message, ErrorKind::invalid) : result;
+      if (auto outcome = co_await await_durable(self, attempt, entries, left, stop))
+        co_return std::move(*outcome);
       result = fail("it was lost on its way");
       handover = begin_handover(self, nullptr, has_client);
     }
@@ -244,6 +260,9 @@ Task<Result<>> Forwarder::deliver(std::shared_ptr<Forwarder> self,
     }
     co_await clock.sleep(pause, stop);
     has_waited = true;
+    // The lines of a target that stays follow its source to another pipeline's writer.
+    if (origin.reader && read_for && *read_for != route)
+      read_for = (co_await origin.reader->await_owner(stop)).value_or(read_for);
   }
   if (has_client) co_return fail("the destination has changed meanwhile", ErrorKind::full);
   co_return co_await run_blocking(self->executor_.blocking(),

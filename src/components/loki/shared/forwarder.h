@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -65,6 +66,10 @@ class Forwarder final {
   void note_lost(uint64_t number);
   Result<> leave_to(std::string owner, std::span<const LogEntry> entries);
   bool hold(Attempt& attempt, std::span<const LogEntry> entries);
+  static Task<std::optional<Result<>>> await_durable(std::shared_ptr<Forwarder> self,
+                                                     std::shared_ptr<Attempt> attempt,
+                                                     std::span<const LogEntry> entries,
+                                                     Duration timeout, StopToken stop);
   static Task<> deliver_held(std::shared_ptr<Forwarder> self, uint64_t number, StopToken stop);
   bool read_held(uint64_t number, Attempt& attempt, LogBatchBuilder& lines);
   void keep_harmful(uint64_t number, const Attempt& attempt, std::string bytes);
