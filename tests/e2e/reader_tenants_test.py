@@ -211,8 +211,7 @@ class TwoPipelines(Tenants):
         config = lambda tenant: self.config(docker, "first", "a", tenant).replace("batch_wait", SMALL_QUEUE)
         self.sinks["a"].status = 503
         self.start(config("a"))
-        eventually(lambda: any(value for name, value in self.alloy.metrics().items() if name.startswith("alloy_data_refused")),
-                   what="a full queue")
+        eventually(lambda: self.alloy.metric_sum("loki_write_batch_retries_total") >= 3, what="an outage that fills the queue")
         self.assertEqual(self.alloy.reload(config("b"))[0], 200)
         eventually(lambda: self.lines_of("b", "first"), what="lines for the other writer")
         self.sinks["a"].status = 204
