@@ -192,6 +192,8 @@ bool OpenBatch::lend(Log& log, std::string_view payload, const RecordInfo& info,
 }
 
 bool OpenBatch::set_aside(Log& log, uint64_t sequence) {
+  // Without its sequence number, the batch would follow newer ones after a loss of power.
+  (void)sync();
   // The name includes the time, because an earlier process may have used the same sequence number.
   const auto now = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   std::string path = fmt::format("{}/{}{:016x}-{:x}{}", log.folder(), kept_prefix, sequence,

@@ -41,6 +41,8 @@ class BatchFile {
   queue::RecordInfo info() const;
   size_t capacity() { return batch_.bytes().size(); }
   std::atomic<uint64_t>& announcement() { return batch_.announcement(); }
+  // Makes the sequence number that the log has given the batch survive a loss of power.
+  void sync_announcement() { (void)batch_.sync(); }
   // Marks the content as stored in the log or sent, so the next process skips it. The bytes stay.
   void settle();
   bool is_settled() const { return requests_ == 0; }

@@ -131,7 +131,9 @@ void Batcher::close(OpenBatches::iterator batch) {
   } else {
     const std::string_view parts[] = {head, file.bytes()};
     sequence = log.append(info, parts, &file.announcement());
-    if (file.safety() == BatchFile::Safety::from_power_loss) (void)log.sync();
+    // While the disk refuses the record, only the number in its file gives the batch its place.
+    if (file.safety() == BatchFile::Safety::from_power_loss && !log.sync())
+      file.sync_announcement();
     log.keep(sequence, std::move(kept));
   }
   options_.closed(sequence, content);
