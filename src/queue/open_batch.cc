@@ -240,11 +240,14 @@ BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& lo
     std::tuple<bool, uint64_t, bool, uint64_t, std::string> age;
     std::unique_ptr<OpenBatch> batch;
   };
+  const bool was_synced = log.is_synced();
   std::vector<Left> all;
   for (const std::string& name : files.list(log.folder()).value_or(std::vector<std::string>())) {
     if (!OpenBatch::is_file_name(name)) continue;
     auto batch = std::make_unique<OpenBatch>(
         OpenBatch::Options{.path = log.folder() + "/" + name, .files = &files, .logger = logger});
+    // The batch may have been synced, so its file only goes when its record is just as safe.
+    if (batch->committed() > 0) log.set_synced(true);
     // All batches are checked before the first is sealed, because sealing moves the log's end.
     if (batch->committed() > 0 && batch->is_in(log)) batch->clear();
     const bool is_open = !name.starts_with(kept_prefix);
@@ -271,6 +274,7 @@ BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& lo
     }
     batch->remove();
   }
+  log.set_synced(was_synced);
   return result;
 }
 
