@@ -106,12 +106,12 @@ fuzz: deps ## Search for inputs that break a parser (FUZZ_SECONDS=60 for each)
 asan: deps ## Run the unit tests under the address and undefined-behaviour sanitizers
 	@cmake --preset asan
 	@cmake --build build/asan --target unit_tests fuzz_corpus -j $(JOBS)
-	@ctest --test-dir build/asan -j $(JOBS) -L 'unit|fuzz'
+	@ALLOY_LARGE_TESTS=1 ctest --test-dir build/asan -j $(JOBS) -L 'unit|fuzz'
 
 tsan: deps ## Run the unit tests under the thread sanitizer
 	@cmake --preset tsan
 	@cmake --build build/tsan --target unit_tests -j $(JOBS)
-	@ctest --test-dir build/tsan -j $(JOBS) -L unit
+	@ALLOY_LARGE_TESTS=1 ctest --test-dir build/tsan -j $(JOBS) -L unit
 
 check: format lint ## Check the formatting, and lint what has changed
 
@@ -184,7 +184,7 @@ last-release: deps release ## Build the last release and run it beside this prog
 	@cd tests/e2e && ALLOY_LAST_RELEASE=$(CURDIR)/build/last-release python3 -B -m unittest last_release
 
 before-release: ## Run what is too slow for each change; it takes hours
-	@$(MAKE) --no-print-directory -j1 last-release tsan interop interop-go simulation cluster-trial cost-trial totals-trial fuzz dist trials
+	@$(MAKE) --no-print-directory -j1 last-release asan tsan interop interop-go simulation cluster-trial cost-trial totals-trial fuzz dist trials
 
 clean: ## Remove all build folders
 	@rm -rf build

@@ -3,6 +3,8 @@
 # The rules of the text itself: layers, sizes, names (no library of ours is linked).
 add_executable(tidy_test tidy/tidy_test.cc tidy/clustering_test.cc tidy/project_text.cc)
 target_compile_definitions(tidy_test PRIVATE ALLOY_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
+# It reads all files many times, which takes minutes without optimisation.
+target_compile_options(tidy_test PRIVATE -O2)
 target_link_libraries(tidy_test PRIVATE fmt::fmt alloy_doctest_main)
 add_test(NAME tidy COMMAND tidy_test)
 set_tests_properties(tidy PROPERTIES TIMEOUT 1200 LABELS unit)
@@ -28,21 +30,28 @@ set_tests_properties(build PROPERTIES TIMEOUT 600 LABELS build ENVIRONMENT "CXX=
 add_test(NAME snmp_modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/snmp_modules_test.py -v)
 set_tests_properties(snmp_modules PROPERTIES TIMEOUT 300 LABELS build)
 
-# Some unit tests can't run under sanitizers (base/system/is_sanitized.h). CI runs their files optimised.
+# Some unit tests can't run under sanitizers (base/system/is_sanitized.h), or take minutes there
+# (base/testing/large_test.h). CI runs their files optimised.
 file(GLOB_RECURSE unit_test_files ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 set(unsanitized)
 foreach(file ${unit_test_files})
-  file(STRINGS ${file} found REGEX "base/system/is_sanitized[.]h" LIMIT_INPUT 2000)
+  file(STRINGS ${file} found REGEX "is_sanitized|large_test" LIMIT_COUNT 1)
   if(found)
     list(APPEND unsanitized ${file})
   endif()
 endforeach()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  add_executable(unsanitized_test ${unsanitized} ${CMAKE_SOURCE_DIR}/src/values/evaluation_test.cc)
+  set(sources)
+  foreach(file ${unsanitized} ${CMAKE_SOURCE_DIR}/src/values/evaluation_test.cc)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${CMAKE_SOURCE_DIR}/src)
+    # Files of different folders may use the same names, so each is compiled by itself.
+    alloy_write_joined(sources unsanitized_test ${file})
+  endforeach()
+  add_executable(unsanitized_test ${sources})
   target_link_libraries(unsanitized_test PRIVATE alloy_app alloy_doctest_main)
   alloy_use_pch(unsanitized_test pch_component)
   add_test(NAME unsanitized COMMAND unsanitized_test)
-  set_tests_properties(unsanitized PROPERTIES TIMEOUT 600 LABELS unsanitized)
+  set_tests_properties(unsanitized PROPERTIES TIMEOUT 1200 LABELS unsanitized PROCESSORS 3 COST 200)
 endif()
 
 get_property(unit_programs GLOBAL PROPERTY ALLOY_TEST_PROGRAMS)

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
+
 namespace alloy::syntax {
 namespace {
 
@@ -110,7 +112,8 @@ TEST_CASE("nesting without end is refused, as deep as it may be it is not") {
   CHECK(errors("a = " + std::string(990, '(') + "1" + std::string(990, ')') + "\n").empty());
 }
 
-TEST_CASE("countless open brackets behind if end the parser, and closed ones don't") {
+TEST_CASE("countless open brackets behind if end the parser, and closed ones don't" *
+          large_test()) {
   std::string open;
   std::string closed;
   for (int i = 0; i < 20'000; ++i) {

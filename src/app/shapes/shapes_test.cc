@@ -16,6 +16,7 @@
 #include "base/linux/heap.h"
 #include "base/memory/memory_budget.h"
 #include "base/system/is_sanitized.h"
+#include "base/testing/large_test.h"
 #include "base/testing/test_variable.h"
 #include "base/testing/wait_until.h"
 #include "component/registry.h"
@@ -278,7 +279,10 @@ void check_registry(const TypeFilter& is_wanted, const ShapedArguments& argument
 TEST_CASE("Shapes: no exporter makes more of a request at once than its budget allows") {
   const TestVariable access_key("AWS_ACCESS_KEY_ID", "AKIDEXAMPLE");
   const TestVariable secret_key("AWS_SECRET_ACCESS_KEY", "secret");
-  check_registry(is_otlp_exporter, exporter_arguments(), exporter_trial);
+  ShapeTrial trial = exporter_trial;
+  // Sanitizers find mistakes in small requests of each shape, too.
+  if (!runs_large_tests()) trial.size = {.text_bytes = 100, .parts = 3};
+  check_registry(is_otlp_exporter, exporter_arguments(), trial);
 }
 
 // Requests of this size would take many minutes under the sanitizers.
@@ -336,7 +340,7 @@ TEST_CASE("Shapes: no processor keeps a copy of a batch while the next one works
   for_each_row(std::not_fn(is_otlp_exporter), arguments, check);
 }
 
-TEST_CASE("Shapes: the watch notices an exporter whose budget is too large") {
+TEST_CASE("Shapes: the watch notices an exporter whose budget is too large" * large_test()) {
   const auto types = built_in_components();
   const auto type =
       std::ranges::find(types, "otelcol.exporter.elasticsearch", &ComponentType::name);

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
+
 namespace alloy::discovery {
 namespace {
 
@@ -21,7 +23,8 @@ std::string yaml(const std::string& text) { return describe(read_yaml_groups(tex
 
 }  // namespace
 
-TEST_CASE("a long list of JSON groups gives what its groups give, and is as strict") {
+TEST_CASE("a long list of JSON groups gives what its groups give, and is as strict" *
+          large_test()) {
   const std::string group = R"({"targets":["a"],"labels":{"text":"\"}, {\\"}} )";
   std::string list = " [" + group;
   std::string expected = json("[" + group + "]");

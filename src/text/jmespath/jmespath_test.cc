@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
 #include "text/json/json_parser.h"
 
 namespace alloy {
@@ -27,7 +28,7 @@ TEST_CASE("a pipe can't nest its result without limit") {
   CHECK(found(pipe) == "error: the expression nests its result too deeply");
 }
 
-TEST_CASE("large objects are equal in any order, but not with another member") {
+TEST_CASE("large objects are equal in any order, but not with another member" * large_test()) {
   const auto object = [](int first, int step) {
     std::string text;
     for (int i = 0; i < 200'000; ++i) text += ",\"" + std::to_string(first + i * step) + "\":1";

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
 #include "text/template/value.h"
 
 namespace alloy {
@@ -153,14 +154,14 @@ TEST_CASE("a template can't keep the program busy") {
     CHECK(made(text) == "failed: the template takes too long");
 }
 
-TEST_CASE("a loop can join thousands of elements to one text") {
+TEST_CASE("a loop can join thousands of elements to one text" * large_test()) {
   for (const std::string join : {R"(printf "%s,%s" $all)", R"(print $all ",")", "cat $all"}) {
     CHECK(made(R"({{ $all := "" }}{{ range 4000 }}{{ $all = )" + join +
                R"( (sha1sum "a") }}{{ end }}{{ len $all }})") == "164000");
   }
 }
 
-TEST_CASE("a template pays for a large result before it is made") {
+TEST_CASE("a template pays for a large result before it is made" * large_test()) {
   for (const std::string text :
        {"regexReplaceAll `a` $a $a", "join $a (splitList `` $a)", "wrapWith 1 $a $a",
         "replace `a` $a $a", "printf (repeat 10 `%999999[1]v`) (until 1000)",
@@ -189,7 +190,7 @@ TEST_CASE("templates that never end are stopped") {
   CHECK(made("{{ nil | default 1 }}") == "failed: nil is not a command");
 }
 
-TEST_CASE("no template overflows the stack") {
+TEST_CASE("no template overflows the stack" * large_test()) {
   const auto times = [](int count, std::string_view text) {
     std::string all;
     while (count-- > 0) all += text;

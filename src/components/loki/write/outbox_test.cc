@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <snappy.h>
 
+#include "base/testing/large_test.h"
 #include "queue/memory_file_system.h"
 #include "queue/reader.h"
 #include "wire/loki_push_reader.h"
@@ -148,7 +149,8 @@ TEST_CASE_FIXTURE(Fixture, "entries of a tenant that no header can name are drop
   CHECK(dropped("invalid_tenant") == 2);
 }
 
-TEST_CASE_FIXTURE(Fixture, "label sets that are new with each entry are soon forgotten") {
+TEST_CASE_FIXTURE(Fixture,
+                  "label sets that are new with each entry are soon forgotten" * large_test()) {
   constexpr int batches = 100;
   constexpr int batch_size = 1000;
   for (int batch = 0; batch < batches; ++batch) {
@@ -165,7 +167,7 @@ TEST_CASE_FIXTURE(Fixture, "label sets that are new with each entry are soon for
   CHECK(bytes > size_t{batches} * batch_size * std::string_view(R"({request="0-0"} 0-0)").size());
 }
 
-TEST_CASE_FIXTURE(Fixture, "many tenants share the files of a few requests") {
+TEST_CASE_FIXTURE(Fixture, "many tenants share the files of a few requests" * large_test()) {
   std::vector<std::string> names;
   for (int i = 0; i < 1000; ++i) names.push_back(fmt::format("{:03}", i));
   std::vector<Line> lines;
@@ -442,7 +444,8 @@ TEST_CASE_FIXTURE(Fixture, "a full queue of an endpoint that asked for it drops 
   CHECK(dropped("queue_is_full") == 1);
 }
 
-TEST_CASE_FIXTURE(Fixture, "labels of what a full queue drops are soon forgotten, too") {
+TEST_CASE_FIXTURE(Fixture,
+                  "labels of what a full queue drops are soon forgotten, too" * large_test()) {
   settings.capacity_bytes = 1;
   settings.drops_for = "e";
   receive({{a, "1"}});

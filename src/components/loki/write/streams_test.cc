@@ -5,11 +5,13 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/testing/large_test.h"
 #include "queue/record.h"
 
 namespace alloy::loki::write {
 
-TEST_CASE("a stream keeps its text, tenant and lane, however often it is forgotten") {
+TEST_CASE("a stream keeps its text, tenant and lane, however often it is forgotten" *
+          large_test()) {
   SeriesStore store;
   Streams streams(store, {});
   std::mt19937 random(1);

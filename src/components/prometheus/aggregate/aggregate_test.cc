@@ -3,6 +3,7 @@
 
 #include "base/memory/memory_budget.h"
 #include "base/system/private_storage.h"
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/state_file.h"
 #include "components/prometheus/shared/testing/sample_text.h"
 #include "services/unowned_mark.h"
@@ -255,7 +256,8 @@ TEST_CASE_FIXTURE(BeforeFullBudget, "a full budget takes the results of a new ag
   CHECK(passes_result());
 }
 
-TEST_CASE_FIXTURE(BeforeFullBudget, "after a restart only results of new rules exceed a budget") {
+TEST_CASE_FIXTURE(BeforeFullBudget,
+                  "after a restart only results of new rules exceed a budget" * large_test()) {
   const std::filesystem::path folder = harness.make_options().data_path;
   const auto run_before = [&](int minutes, const std::string& rule) {
     Fixture former;

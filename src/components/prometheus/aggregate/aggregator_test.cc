@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "base/contains.h"
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/bench.h"
 
 namespace alloy::prometheus::aggregate {
@@ -149,7 +150,8 @@ class RandomPods {
 
 }  // namespace
 
-TEST_CASE("each point of prometheus.aggregate agrees with the raw series through mild faults") {
+TEST_CASE("each point of prometheus.aggregate agrees with the raw series through mild faults" *
+          large_test()) {
   for (unsigned seed = 1; seed <= 12; ++seed) {
     RandomPods pods(seed, RandomPods::Faults::mild);
     const int64_t began_ms = pods.bench.now_ms();
@@ -169,7 +171,8 @@ TEST_CASE("each point of prometheus.aggregate agrees with the raw series through
   }
 }
 
-TEST_CASE("a total of prometheus.aggregate has no spike and loses nothing through harsh faults") {
+TEST_CASE("a total of prometheus.aggregate has no spike and loses nothing through harsh faults" *
+          large_test()) {
   for (unsigned seed = 1; seed <= 6; ++seed) {
     INFO("seed ", seed);
     RandomPods pods(seed, RandomPods::Faults::harsh);

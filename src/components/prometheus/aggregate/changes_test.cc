@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/contains.h"
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/bench.h"
 
 namespace alloy::prometheus::aggregate::on_bench {
@@ -228,7 +229,8 @@ TEST_CASE("a total stays with an edited rule that selects by a label which it re
   }
 }
 
-TEST_CASE("each series counts once when its rule is added, removed, edited or moved in any way") {
+TEST_CASE("each series counts once when its rule is added, removed, edited or moved in any way" *
+          large_test()) {
   const Setup setups[] = {{},          {{"none"}}, {{"pod"}}, {{"pod", "zone"}}, {{"none"}, 1},
                           {{"pod"}, 1}};
   int phase = 0;

@@ -1,4 +1,5 @@
 // A counter that returns must not add the increases that it has sent raw, or counted long ago.
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/bench.h"
 #include "signals/batch_target.h"
 
@@ -221,7 +222,8 @@ TEST_CASE("an aggregation waits for the first results of the one in front, which
   for (const auto& [time_ms, sum] : bench.backend->histories.at("g")) CHECK(sum == 10);
 }
 
-TEST_CASE("the backlog of a replica doesn't count series again that have ended since") {
+TEST_CASE("the backlog of a replica doesn't count series again that have ended since" *
+          large_test()) {
   Bench bench(1s);
   bench.arguments().replica_label = "r";
   bench.arguments().stale_after = 20s;

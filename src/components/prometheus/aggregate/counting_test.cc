@@ -1,6 +1,7 @@
 // Each test holds every point of a result against the true rate or sum.
 #include <fmt/format.h>
 
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/bench.h"
 #include "signals/batch_target.h"
 
@@ -162,7 +163,8 @@ TEST_CASE("a stop can leave incomplete intervals on the disk") {
   check_each_rate(bench.backend->histories.at("c_total"), 20);
 }
 
-TEST_CASE("a stop that sends all counts shows no dip, whether or not the disk lasts") {
+TEST_CASE("a stop that sends all counts shows no dip, whether or not the disk lasts" *
+          large_test()) {
   for (const int interval : {1, 4, 15}) {
     for (int stop = 60; stop < 66; ++stop) {
       INFO("interval ", interval, ", stop ", stop);

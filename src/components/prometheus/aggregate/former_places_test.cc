@@ -1,9 +1,11 @@
 // A series counts once while its way changes, whoever has sent it before.
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/targets.h"
 
 namespace alloy::prometheus::aggregate::on_bench {
 
-TEST_CASE("a sum over gauges holds when their rule comes, whatever their source is") {
+TEST_CASE("a sum over gauges holds when their rule comes, whatever their source is" *
+          large_test()) {
   for (const std::string_view source : {"scraped", "shared", "dated", "pushed"}) {
     for (const std::string_view evidence : {"writer", "disk", "end_input"}) {
       for (const int phase : {51, 85}) {

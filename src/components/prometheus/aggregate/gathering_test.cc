@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/bench.h"
 #include "signals/batch_target.h"
 
@@ -87,7 +88,8 @@ class ShardedPair {
 
 }  // namespace
 
-TEST_CASE("the buckets of a histogram fit together, whatever happens between their arrivals") {
+TEST_CASE("the buckets of a histogram fit together, whatever happens between their arrivals" *
+          large_test()) {
   const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
   for (unsigned seed = 1; seed <= 12; ++seed) {
     INFO("seed ", seed);

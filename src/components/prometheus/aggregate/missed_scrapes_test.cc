@@ -1,4 +1,5 @@
 // A result must not be too low because some of its targets haven't had their turn.
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/targets.h"
 
 namespace alloy::prometheus::aggregate::on_bench {
@@ -29,7 +30,8 @@ TEST_CASE("pushed gauges that have ended just before a crash don't count beside 
   }
 }
 
-TEST_CASE("a result has all targets after an event that has skipped some of their scrapes") {
+TEST_CASE("a result has all targets after an event that has skipped some of their scrapes" *
+          large_test()) {
   using Event = void (*)(Targets&);
   const auto restart = [](Targets& targets) {
     targets.bench.send(targets.bench.aggregator->close_at_stop(Closings::Occasion::usual));
@@ -60,7 +62,7 @@ TEST_CASE("a result has all targets after an event that has skipped some of thei
   }
 }
 
-TEST_CASE("a result has all targets when their scrape interval gets longer") {
+TEST_CASE("a result has all targets when their scrape interval gets longer" * large_test()) {
   for (const int64_t interval_s : {60, 120}) {
     for (int phase = 0; phase < 60; phase += 7) {
       Targets targets{.interval_s = 15};
@@ -81,7 +83,8 @@ TEST_CASE_FIXTURE(Targets, "a restart that shortens the scrape interval loses no
   check_results();
 }
 
-TEST_CASE("a gauge has no point with only the series that an edited rule hasn't moved yet") {
+TEST_CASE("a gauge has no point with only the series that an edited rule hasn't moved yet" *
+          large_test()) {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 60; phase += 7) {
       Targets targets{.interval_s = interval_s, .labels = ",zone=a"};
@@ -98,7 +101,8 @@ TEST_CASE("a gauge has no point with only the series that an edited rule hasn't 
   }
 }
 
-TEST_CASE("each gauge counts in one result while an edit rolls through its senders") {
+TEST_CASE("each gauge counts in one result while an edit rolls through its senders" *
+          large_test()) {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 60; phase += 7) {
       Targets targets{.interval_s = interval_s, .labels = ",zone=a"};
@@ -121,7 +125,8 @@ TEST_CASE("each gauge counts in one result while an edit rolls through its sende
   }
 }
 
-TEST_CASE("a sum over raw gauges and their result holds while a rule comes and goes") {
+TEST_CASE("a sum over raw gauges and their result holds while a rule comes and goes" *
+          large_test()) {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 60; phase += 7) {
       Targets targets{.interval_s = interval_s};
@@ -172,7 +177,7 @@ TEST_CASE("raw gauges end if their target leaves or the program stops before the
   }
 }
 
-TEST_CASE("a sum over gauges holds when a restart brings their rule") {
+TEST_CASE("a sum over gauges holds when a restart brings their rule" * large_test()) {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 120; phase += 7) {
       Targets targets{.interval_s = interval_s};
@@ -189,7 +194,8 @@ TEST_CASE("a sum over gauges holds when a restart brings their rule") {
   }
 }
 
-TEST_CASE("a sum over gauges holds through a crash or an early stop after a reload of their rule") {
+TEST_CASE("a sum over gauges holds through a crash or an early stop after a reload of their rule" *
+          large_test()) {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 60; phase += 13) {
       for (int seconds = 0; seconds < 130; seconds += 9) {
@@ -213,7 +219,7 @@ TEST_CASE("a sum over gauges holds through a crash or an early stop after a relo
   }
 }
 
-TEST_CASE("a sum over gauges holds when a reload puts the component in their way") {
+TEST_CASE("a sum over gauges holds when a reload puts the component in their way" * large_test()) {
   for (const int64_t interval_s : {15, 60}) {
     for (int phase = 0; phase < 120; phase += 7) {
       Targets targets{.interval_s = interval_s, .is_led_past = true};
@@ -310,7 +316,8 @@ TEST_CASE_FIXTURE(Targets, "a gauge gets no marker where that could do harm") {
   CHECK(raw_samples() == before);
 }
 
-TEST_CASE("raw gauges stay in order and end, if the rules change again before their switch") {
+TEST_CASE("raw gauges stay in order and end, if the rules change again before their switch" *
+          large_test()) {
   for (const std::string_view second_rule : {"none", "1.", ".+|other"}) {
     for (int seconds = 5; seconds < 130; seconds += 9) {
       Targets targets;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/protobuf.h"
+#include "base/testing/large_test.h"
 #include "component/testing/component_harness.h"
 #include "components/pyroscope/shared/testing/test_collector.h"
 #include "components/pyroscope/write/arguments.h"
@@ -187,7 +188,8 @@ TEST_CASE_FIXTURE(Fixture, "profiles of one series are pushed together, each wit
   CHECK(found == "__name__=cpu service_name=shop FIRST=one SECOND= ");
 }
 
-TEST_CASE_FIXTURE(Fixture, "profiles that the endpoint never takes don't hold up the others") {
+TEST_CASE_FIXTURE(Fixture, "profiles that the endpoint never takes don't hold up the others" *
+                               large_test()) {
   backend.fail_on("BAD");
   start();
   for (int i = 0; i < 40; ++i) send({{"__name__", "cpu"}}, "BAD");

@@ -9,6 +9,7 @@
 #include <doctest/doctest.h>
 
 #include "base/system/is_sanitized.h"
+#include "base/testing/large_test.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
@@ -453,7 +454,8 @@ std::optional<std::string> read_replaced(int asked_before, bool is_read, const s
 
 }  // namespace
 
-TEST_CASE("what is replaced, and copied and truncated at whatever moment then, is read once") {
+TEST_CASE("what is replaced, and copied and truncated at whatever moment then, is read once" *
+          large_test()) {
   for (const bool is_read : {true, false}) {
     for (int moment = 0; moment < 40; ++moment) {
       CAPTURE(is_read);

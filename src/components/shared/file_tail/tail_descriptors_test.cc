@@ -4,12 +4,13 @@
 #include <doctest/doctest.h>
 
 #include "base/executor.h"
+#include "base/testing/large_test.h"
 #include "base/testing/wait_until.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
 
-TEST_CASE("files leave descriptors to others, and those that are read give way") {
+TEST_CASE("files leave descriptors to others, and those that are read give way" * large_test()) {
   const TestFolder folder;
   folder.write("first\n");
   Run run(folder);
@@ -103,7 +104,8 @@ TEST_CASE("a log that is deleted before it can be opened at all counts as vanish
   }
 }
 
-TEST_CASE("files take turns through a rotation, while others use their whole reserve") {
+TEST_CASE("files take turns through a rotation, while others use their whole reserve" *
+          large_test()) {
   // Under the higher limit, all files are still open when the rotation comes.
   for (const rlim_t first_limit : {256U, 1024U}) {
     CAPTURE(first_limit);

@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
+
 namespace alloy::outgoing {
 namespace {
 
@@ -72,7 +74,8 @@ constexpr unsigned model_seeds = 10;
 
 }  // namespace
 
-TEST_CASE("a distant endpoint soon gets as many requests as are allowed, and never more") {
+TEST_CASE("a distant endpoint soon gets as many requests as are allowed, and never more" *
+          large_test()) {
   for (unsigned seed = 0; seed < model_seeds; ++seed) {
     CAPTURE(seed);
     EndpointModel model(seed);

@@ -6,6 +6,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
+
 namespace alloy::outgoing {
 namespace {
 
@@ -91,7 +93,8 @@ struct ScheduleFixture {
 
 }  // namespace
 
-TEST_CASE_FIXTURE(ScheduleFixture, "an outage of a day loses nothing, and costs only probes") {
+TEST_CASE_FIXTURE(ScheduleFixture,
+                  "an outage of a day loses nothing, and costs only probes" * large_test()) {
   for (const int status : {401, 403, 404, 429, 500, 503}) {
     CAPTURE(status);
     add(100);
@@ -142,7 +145,8 @@ TEST_CASE_FIXTURE(ScheduleFixture, "a request that the endpoint can't digest is 
   }
 }
 
-TEST_CASE("a steady sender of such requests holds up the others only for the trial of the first") {
+TEST_CASE("a steady sender of such requests holds up the others only for the trial of the first" *
+          large_test()) {
   for (const bool is_ordered : {true, false}) {
     for (const uint64_t every : {30, 150}) {
       CAPTURE(is_ordered);
@@ -237,7 +241,8 @@ TEST_CASE_FIXTURE(ScheduleFixture, "unordered requests soon go past a row of poi
   CHECK(delivered.size() == 88);
 }
 
-TEST_CASE_FIXTURE(ScheduleFixture, "hundreds of such requests with changing errors end no line") {
+TEST_CASE_FIXTURE(ScheduleFixture,
+                  "hundreds of such requests with changing errors end no line" * large_test()) {
   const auto endpoint = [&](uint64_t place, const std::string&) {
     Answer answer = place < 1000 && place % 2 == 0 ? answer_for_status(500) : taken();
     answer.error = std::to_string(place);

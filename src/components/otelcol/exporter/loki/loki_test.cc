@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
 #include "components/otelcol/exporter/loki/log_line.h"
 #include "components/otelcol/exporter/loki/record_labels.h"
 #include "components/otelcol/shared/testing/test_exporter.h"
@@ -92,7 +93,7 @@ class BatchSizes final : public LogsReceiver {
   size_t room = SIZE_MAX;
 };
 
-TEST_CASE("a resource that makes every line large leads to several batches") {
+TEST_CASE("a resource that makes every line large leads to several batches" * large_test()) {
   SeriesStore store;
   TestExporter exporter(otelcol_exporter_loki);
   exporter.harness().services().add<SeriesStore>(store);

@@ -1,6 +1,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/testing/large_test.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
 #include "signals/otlp/request_budget.h"
@@ -146,7 +147,7 @@ TEST_CASE_FIXTURE(BatchFixture, "batch fills the open batch first, and the rest 
   CHECK(numbers(*first) == "0 1 2 |3 4 5 |6 7 |");
 }
 
-TEST_CASE_FIXTURE(BatchFixture, "batch closes a batch at a number of bytes") {
+TEST_CASE_FIXTURE(BatchFixture, "batch closes a batch at a number of bytes" * large_test()) {
   start("timeout = \"1s\"");
   for (int i = 0; i < 3; ++i) REQUIRE(send(i, i + 1, 6 << 20));
   REQUIRE(eventually([&] { return first->items() == 3; }));
@@ -167,7 +168,8 @@ TEST_CASE_FIXTURE(BatchFixture, "batches keep their order, also while one of the
   CHECK(numbers(*first) == expected);
 }
 
-TEST_CASE_FIXTURE(BatchFixture, "an output that takes nothing doesn't stop the one beside it") {
+TEST_CASE_FIXTURE(BatchFixture,
+                  "an output that takes nothing doesn't stop the one beside it" * large_test()) {
   second->set_full(true);
   start("send_batch_size = 1", "first, second");
   constexpr int beyond_capacity = 10'100;

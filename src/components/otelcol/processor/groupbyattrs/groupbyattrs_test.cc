@@ -1,5 +1,6 @@
 #include <thread>
 
+#include "base/testing/large_test.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "components/otelcol/shared/testing/test_requests.h"
 #include "signals/otlp/request_budget.h"
@@ -59,7 +60,7 @@ TEST_CASE("otelcol.processor.groupbyattrs makes fewer copies under a small memor
   CHECK(large.error().is_too_large());
 }
 
-TEST_CASE("otelcol.processor.groupbyattrs counts the items of a halved batch once") {
+TEST_CASE("otelcol.processor.groupbyattrs counts the items of a halved batch once" * large_test()) {
   TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
   const std::string encoded = items_of_large_resource(otlp::Signal::traces, 40'000, 1000);
   const otlp::Batch batch{.signal = otlp::Signal::traces, .encoded = encoded, .items = 1000};
@@ -93,7 +94,8 @@ TEST_CASE("a processor doesn't end before a batch that waits at its door has bee
   CHECK(rejected == (sent ? 0 : 1));
 }
 
-TEST_CASE("otelcol.processor.groupbyattrs waits for its turn before it makes many copies") {
+TEST_CASE("otelcol.processor.groupbyattrs waits for its turn before it makes many copies" *
+          large_test()) {
   TestProcessor groups(otelcol_processor_groupbyattrs, R"(keys = ["u"])");
   const auto has_waited = [&](size_t resource_bytes) {
     const std::string encoded = items_of_large_resource(otlp::Signal::traces, resource_bytes, 500);

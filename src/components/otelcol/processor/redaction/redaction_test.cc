@@ -1,4 +1,5 @@
 #include "base/memory/memory_ceiling.h"
+#include "base/testing/large_test.h"
 #include "components/otelcol/shared/testing/test_processor.h"
 #include "signals/otlp/request_budget.h"
 
@@ -8,7 +9,8 @@ extern const ComponentType otelcol_processor_redaction;
 
 namespace otelcol {
 
-TEST_CASE("otelcol.processor.redaction makes no more masks than a small memory limit allows") {
+TEST_CASE("otelcol.processor.redaction makes no more masks than a small memory limit allows" *
+          large_test()) {
   TestProcessor redaction(
       otelcol_processor_redaction,
       "blocked_values = [\"a\"]\nhash_function = \"hmac-sha512\"\nhmac_key = \"" +

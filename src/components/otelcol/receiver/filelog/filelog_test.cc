@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "base/memory/memory_budget.h"
+#include "base/testing/large_test.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
 #include "components/otelcol/shared/testing/test_receiver.h"
 
@@ -166,7 +167,8 @@ TEST_CASE("only the first lines of a file are its header") {
   CHECK(levels == 3);
 }
 
-TEST_CASE("otelcol.receiver.filelog doesn't read a file again when it has been compressed") {
+TEST_CASE("otelcol.receiver.filelog doesn't read a file again when it has been compressed" *
+          large_test()) {
   for (const int count : {3, 300}) {
     for (const char* archive : {"a-1.log.gz", "a.log.1.gz", "other.gz"}) {
       CAPTURE(count);

@@ -3,6 +3,7 @@
 
 #include "base/memory/memory_budget.h"
 #include "base/memory/memory_ceiling.h"
+#include "base/testing/large_test.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/receiver/prometheus/batch_pieces.h"
 #include "components/otelcol/shared/testing/test_consumer.h"
@@ -239,7 +240,8 @@ TEST_CASE("a scrape that the next component refuses is counted as lost") {
         1);
 }
 
-TEST_CASE("the pieces of two large batches with one delivery all pass, and each only once") {
+TEST_CASE("the pieces of two large batches with one delivery all pass, and each only once" *
+          large_test()) {
   MemoryBudget memory(32 << 20, real_clock(), [] { return uint64_t{0}; });
   Fixture f(&memory);
   const auto delivery = Delivery::create([](const Delivery::Settlement&) {});

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "base/executor.h"
+#include "base/testing/large_test.h"
 #include "base/testing/wait_until.h"
 #include "component/testing/component_harness.h"
 #include "components/otelcol/shared/exporting/piecewise_sender.h"
@@ -182,7 +183,8 @@ TEST_CASE("with fsync, all that was acknowledged survives a loss of power") {
   }
 }
 
-TEST_CASE("with fsync, batches that were under way keep their order through a loss of power") {
+TEST_CASE("with fsync, batches that were under way keep their order through a loss of power" *
+          large_test()) {
   QueueLife first;
   first.settings.queue = {.num_consumers = 100, .batch = QueueBatchArguments{.min_size = 1}};
   first.stored.add_sync_demand();

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
+
 namespace alloy::otelcol::operators {
 namespace {
 
@@ -36,7 +38,8 @@ TEST_CASE("expressions name values and choose") {
   CHECK(result_of("let x 5; x").contains("unexpected token \"5\""));
 }
 
-TEST_CASE("a chain of operators or members has a limit, since it is as deep as it is long") {
+TEST_CASE("a chain of operators or members has a limit, since it is as deep as it is long" *
+          large_test()) {
   const auto chain = [](std::string_view link, int count) {
     std::string text = "len(body)";
     while (count-- > 0) text += link;
@@ -116,7 +119,7 @@ TEST_CASE("expressions work on texts and bits") {
   CHECK(result_of("[bitshl(1, 3), bitshr(-8, 1), bitshl(1, 64)]") == "[8,-4,0]");
 }
 
-TEST_CASE("an expression pays for what it makes and reads") {
+TEST_CASE("an expression pays for what it makes and reads" * large_test()) {
   for (const std::string text :
        {"count(1..100000, count(1..100000, # > 0) > 0)", "map(w, a)", "join(w, a)",
         "replace(a, 'a', a)", "count(w, # in w)", "reduce(1..40, #acc + #acc, a)",

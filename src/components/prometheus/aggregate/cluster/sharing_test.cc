@@ -1,4 +1,5 @@
 // Tests that each result has one writer and the right values while a cluster changes.
+#include "base/testing/large_test.h"
 #include "components/prometheus/aggregate/testing/nodes.h"
 #include "signals/batch_target.h"
 
@@ -16,7 +17,8 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate stays exact when targets and ow
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "no sum of gauges lacks the targets of a node that doesn't answer") {
+TEST_CASE_FIXTURE(Fixture, "no sum of gauges lacks the targets of a node that doesn't answer" *
+                               large_test()) {
   std::string config(sharing_config);
   config.replace(config.find("2s"), 2, "9s") +=
       "max_delay = \"4s\"\nrule {\nmatch = \"g\"\nby = [\"job\"]\n}\n";
@@ -41,7 +43,8 @@ TEST_CASE_FIXTURE(Fixture, "no sum of gauges lacks the targets of a node that do
     for (const auto& [time_ms, sum] : points) REQUIRE((sum == 3 || !name.starts_with('g')));
 }
 
-TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate loses nothing while its owner can't be reached") {
+TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate loses nothing while its owner can't be reached" *
+                               large_test()) {
   set_unreachable({"b"});
   pass(25);
   CHECK(nodes.front().harness.health().message.ends_with("b: no route to host"));
@@ -73,7 +76,8 @@ TEST_CASE_FIXTURE(Fixture, "an owner of results of prometheus.aggregate needn't 
   CHECK(nodes.back().harness.metric("alloy_prometheus_aggregate_results") > 0);
 }
 
-TEST_CASE_FIXTURE(Fixture, "what a node with other rules may have sent raw isn't made up for") {
+TEST_CASE_FIXTURE(Fixture, "what a node with other rules may have sent raw isn't made up for" *
+                               large_test()) {
   std::string_view rule = sharing_rule;
   SUBCASE("other rules") { rule = ""; }
   SUBCASE("the same rules") { rule = sharing_rule; }
@@ -103,7 +107,8 @@ TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate says when it lacks the clusteri
   CHECK(harness.health().message.contains("clustering isn't enabled here"));
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node that is cut off is silent, and later adds a label of its own") {
+TEST_CASE_FIXTURE(Fixture, "a node that is cut off is silent, and later adds a label of its own" *
+                               large_test()) {
   set_unreachable({"c"});
   set_members({"a", "b"});
   set_members({"c"});
@@ -206,7 +211,8 @@ TEST_CASE_FIXTURE(Fixture, "a failed node's sums of gauges end, though their rul
     CHECK(network.ended.contains(fmt::format("g,job={}", job)));
 }
 
-TEST_CASE_FIXTURE(Fixture, "sums of pushed gauges end if a node fails and their rule is removed") {
+TEST_CASE_FIXTURE(Fixture, "sums of pushed gauges end if a node fails and their rule is removed" *
+                               large_test()) {
   int removed_s = 0;
   SUBCASE("before the gauges have come to another node") { removed_s = 20; }
   SUBCASE("before their new owner has sent them") { removed_s = 25; }
@@ -241,7 +247,8 @@ TEST_CASE_FIXTURE(Fixture, "sums of pushed gauges end if a node fails and their 
   CHECK(network.refused == 0);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node sends nothing in a split that only the other side has noticed") {
+TEST_CASE_FIXTURE(Fixture, "a node sends nothing in a split that only the other side has noticed" *
+                               large_test()) {
   set_unreachable({"c"});
   pass(25);
   set_members({"a", "b"});
@@ -253,7 +260,8 @@ TEST_CASE_FIXTURE(Fixture, "a node sends nothing in a split that only the other 
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "a total goes on after a short split that only one side has noticed") {
+TEST_CASE_FIXTURE(Fixture, "a total goes on after a short split that only one side has noticed" *
+                               large_test()) {
   set_unreachable({"c"});
   pass(25);
   set_members({"a", "b"});
@@ -263,7 +271,8 @@ TEST_CASE_FIXTURE(Fixture, "a total goes on after a short split that only one si
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "two nodes that have lost each other don't both go on beside a third") {
+TEST_CASE_FIXTURE(Fixture, "two nodes that have lost each other don't both go on beside a third" *
+                               large_test()) {
   set_ring("a", {"a", "b"});
   set_ring("c", {"b", "c"});
   pass(50);
@@ -271,7 +280,8 @@ TEST_CASE_FIXTURE(Fixture, "two nodes that have lost each other don't both go on
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "results wait for samples that are held up on a node that answers") {
+TEST_CASE_FIXTURE(Fixture, "results wait for samples that are held up on a node that answers" *
+                               large_test()) {
   for (AggregateNode& node : nodes) node.scrapes = false;
   for (int second = 0; second < 90; ++second, pass(1)) {
     for (size_t pod = 0; pod < 2 * jobs; ++pod)
@@ -284,7 +294,8 @@ TEST_CASE_FIXTURE(Fixture, "results wait for samples that are held up on a node 
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "results wait for the targets of a new member that doesn't answer") {
+TEST_CASE_FIXTURE(Fixture, "results wait for the targets of a new member that doesn't answer" *
+                               large_test()) {
   nodes.emplace_back(network, "d", age()).pass(0s);
   set_unreachable({"d"});
   set_members({"a", "b", "c", "d"});
@@ -300,14 +311,16 @@ TEST_CASE_FIXTURE(Fixture, "results wait for the targets of a new member that do
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "a member that never answers holds the results up for a limited time") {
+TEST_CASE_FIXTURE(Fixture, "a member that never answers holds the results up for a limited time" *
+                               large_test()) {
   set_unreachable({"stranger"});
   set_members({"a", "b", "c", "stranger"});
   pass(120);
   check_totals();
 }
 
-TEST_CASE_FIXTURE(Fixture, "a new owner counts samples that have overtaken each other in order") {
+TEST_CASE_FIXTURE(Fixture, "a new owner counts samples that have overtaken each other in order" *
+                               large_test()) {
   nodes.emplace_back(network, "d", age()).pass(0s);
   for (AggregateNode& node : nodes) node.scrapes = false;
   set_members({"a", "b", "c", "d"});
@@ -347,7 +360,8 @@ TEST_CASE_FIXTURE(Fixture, "a handover doesn't change which sender of a pair cou
   CHECK(network.backend["c_total,job=pair"].begin()->first == first_ms);
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node without a disk that fails to join is no second writer") {
+TEST_CASE_FIXTURE(Fixture,
+                  "a node without a disk that fails to join is no second writer" * large_test()) {
   {
     const MutexLock lock(network.mutex);
     network.stranded = {"d"};
@@ -384,7 +398,8 @@ TEST_CASE_FIXTURE(Fixture, "a node that leaves sends the results whose copies ar
   }
 }
 
-TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals") {
+TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with its former totals" *
+                               large_test()) {
   AggregateNode& sleeper = nodes.back();
   sleeper.is_paused = true;
   set_unreachable({"c"});
@@ -401,7 +416,8 @@ TEST_CASE_FIXTURE(Fixture, "a node that wakes from a pause doesn't go on with it
   CHECK(network.refused == 0);
 }
 
-TEST_CASE_FIXTURE(Fixture, "totals go on if a node restarts while another one doesn't answer") {
+TEST_CASE_FIXTURE(Fixture, "totals go on if a node restarts while another one doesn't answer" *
+                               large_test()) {
   AggregateNode& sleeper = nodes.back();
   sleeper.is_paused = true;
   set_unreachable({"c"});

@@ -7,6 +7,7 @@
 #include <doctest/doctest.h>
 #include <fmt/format.h>
 
+#include "base/testing/large_test.h"
 #include "base/text.h"
 
 namespace alloy::prometheus::aggregate {
@@ -34,7 +35,7 @@ TEST_CASE("the index of rules misses no series that a pattern matches") {
   }
 }
 
-TEST_CASE("the index of rules misses no series that a random pattern matches") {
+TEST_CASE("the index of rules misses no series that a random pattern matches" * large_test()) {
   constexpr std::string_view tokens[] = {
       "a",     "b",       "ab",    "-",    ".",      "*",      "+",    "?",
       "|",     "(",       ")",     "(?:",  "(?i)",   "[",      "]",    "^",
@@ -116,7 +117,7 @@ TEST_CASE("rules that share a name and an alternative are told apart by their ot
   CHECK(index.candidates(labels).size() <= 5);
 }
 
-TEST_CASE("rules without a plain text are sorted out by the name of the metric") {
+TEST_CASE("rules without a plain text are sorted out by the name of the metric" * large_test()) {
   std::vector<RulePointer> rules(30'000);
   for (size_t i = 0; i < rules.size(); ++i)
     rules[i] = rule_matching(fmt::format(R"({{__name__=~"(?s)._x{}"}})", i));

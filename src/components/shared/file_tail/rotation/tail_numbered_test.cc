@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/testing/large_test.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
@@ -177,7 +178,8 @@ TEST_CASE("a restart finds the log's names in an archive whose file had a target
   CHECK(next.read() == "two header three ");
 }
 
-TEST_CASE("the name under which a log's text turns up is the form of its rotated files") {
+TEST_CASE("the name under which a log's text turns up is the form of its rotated files" *
+          large_test()) {
   for (const std::string_view name : {"a.log0000$n", "a.log.2026122$n.bak", "2026122$n-a.log",
                                       "a.log.$n.old", "a.2026122$n", "a.log-old-$n"}) {
     for (const std::string_view rotate : {"mv a.log $f", "mv a.log $f; gzip $f", "cp a.log $f",

@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include "base/contains.h"
+#include "base/testing/large_test.h"
 #include "components/shared/outgoing/storage/queue_store.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "queue/memory_file_system.h"
@@ -111,7 +112,8 @@ TEST_CASE("a standby that was stored without owners goes on in both of its failo
   CHECK(SharedBacklogs({former}, reader_keys_of(next)).split_off(*log, former).empty());
 }
 
-TEST_CASE("each tenant gets its own records once, however the outputs are joined and divided") {
+TEST_CASE("each tenant gets its own records once, however the outputs are joined and divided" *
+          large_test()) {
   for (unsigned seed = 0; seed < 200; ++seed) {
     CAPTURE(seed);
     RegroupedQueue queue(seed);
