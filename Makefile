@@ -72,7 +72,7 @@ unit: deps ## Build and run only the unit tests, without sanitizers (AREA=queue:
 
 e2e: deps release ## Run only the end-to-end tests, against real peers
 	@cmake --build $(RELEASE) --target e2e_programs -j $(JOBS)
-	@ctest --test-dir $(RELEASE) -j $(JOBS) -L e2e
+	@ctest --test-dir $(RELEASE) -j $$((3 * $(JOBS))) -L e2e
 
 interop: deps release ## Run against a real Kubernetes API server, kubelet, Docker, Kafka and Collector; needs micromamba, Maven, Java and Go (SERVER=kubernetes, containers, kafka or collector)
 	@scripts/install-dependencies trials

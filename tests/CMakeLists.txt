@@ -75,12 +75,21 @@ foreach(story ${stories})
   string(REPLACE "_test.py" "" name ${story})
   add_test(NAME e2e.${name} COMMAND ${Python3_EXECUTABLE} -B -m unittest -v ${name}_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/e2e)
-  set_tests_properties(e2e.${name} PROPERTIES LABELS e2e TIMEOUT 1200
+  # ctest's "processors" are thirds of an ordinary story here (scripts/test).
+  set_tests_properties(e2e.${name} PROPERTIES LABELS e2e TIMEOUT 1200 PROCESSORS 3
     ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>;OUTAGE_PEER=$<TARGET_FILE:outage_peer>")
 endforeach()
 # These judge by when something happened, or by how much memory was needed for it: they run alone.
 set_tests_properties(e2e.log_torture e2e.many_components e2e.otlp_torture e2e.outage e2e.overload
-  e2e.totals_trial PROPERTIES PROCESSORS 3)
+  e2e.totals_trial PROPERTIES PROCESSORS 9)
+# These compute for less than a fifth of their time.
+set_tests_properties(e2e.changed_logs e2e.cluster e2e.cluster_outage e2e.health e2e.kafka e2e.kafka_receiver
+  e2e.kubernetes e2e.mixed_totals e2e.module_changes e2e.open_lines e2e.remote_write e2e.remotecfg
+  e2e.retried_requests e2e.silent_connections e2e.singletons e2e.stores e2e.totals e2e.two_customers
+  e2e.two_servers PROPERTIES PROCESSORS 1)
+# The longest ones start first, so that none of them runs on after all others.
+set_tests_properties(e2e.pattern_caches e2e.standing_memory e2e.texts e2e.totals e2e.two_customers
+  PROPERTIES COST 200)
 # Both fetch the same packages into build/sdks.
 set_tests_properties(e2e.otlp e2e.otlp_torture PROPERTIES RESOURCE_LOCK sdks)
 # Without pages there is nothing to see.

@@ -2,7 +2,6 @@
 its limit."""
 import json
 import os
-import random
 import re
 import threading
 import unittest
@@ -205,31 +204,6 @@ class Overload(Story):
                 self.assertEqual('"team"' in http(page)[1], targets == joined)
                 peaks.append(self.memory(alloy, "VmHWM"))
         self.assertLess(peaks[1], peaks[0] + 35 * MIB)
-
-    def test_the_caches_of_patterns_fit_into_the_limit(self):
-        self.search_with_patterns(20, lines=2000)
-
-    def test_the_caches_of_hundreds_of_patterns_fit_too(self):
-        self.search_with_patterns(400, lines=100)
-
-    def search_with_patterns(self, count, lines):
-        rng = random.Random(1)
-        lines = "".join("".join(rng.choices("0123456789abc ", k=200)) + "\n" for _ in range(lines))
-        (self.folder / "a.log").write_text(lines + "123 timeout0\n")
-        stages = "".join("stage.drop { expression = `\\d{3}.{0,40}timeout%d` }\n" % i for i in range(count))
-        config = """loki.source.file "f" {
-          targets    = [{__path__ = "%s/a.log"}]
-          forward_to = [loki.process.p.receiver]
-        }
-        loki.process "p" {
-          forward_to = []
-          %s
-        }""" % (self.folder, stages)
-        self.limit = 128 * MIB
-        self.alloy = self.enter(Alloy(self.folder, config, wrap=["env", f"GOMEMLIMIT={self.limit}"]))
-        eventually(lambda: self.metric(r"loki_process_dropped_lines_total\{[^}]*\}") == 1, 60, "the last line")
-        self.assertEqual(self.metric(r"alloy_loki_process_too_costly_lines_total\{[^}]*\}"), 0)
-        self.assert_within_limit()
 
     def test_a_file_that_is_larger_than_the_limit_is_not_read(self):
         path = self.folder / "grows"

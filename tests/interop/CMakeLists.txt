@@ -17,13 +17,13 @@ set_property(GLOBAL APPEND PROPERTY ALLOY_TEST_PROGRAMS cluster_vectors_test)
 add_test(NAME cluster.network
          COMMAND ${Python3_EXECUTABLE} -B -m unittest -v cluster_network_test
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/ckit)
-set_tests_properties(cluster.network PROPERTIES LABELS e2e TIMEOUT 1800
+set_tests_properties(cluster.network PROPERTIES LABELS e2e TIMEOUT 1800 PROCESSORS 3
   ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>;QUICK=1")
 
 # This uses a recording of the Collector; `make interop` runs the real one.
 add_test(NAME e2e.collector_recording COMMAND ${Python3_EXECUTABLE} -B -m unittest -v comparison_test settings_test
          WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/collector)
-set_tests_properties(e2e.collector_recording PROPERTIES LABELS e2e TIMEOUT 1200
+set_tests_properties(e2e.collector_recording PROPERTIES LABELS e2e TIMEOUT 1200 PROCESSORS 3
   ENVIRONMENT "ALLOY=$<TARGET_FILE:alloy>")
 
 # The language against the original's Go module, on random programs (fetches the module once).
