@@ -172,7 +172,10 @@ void BodySink::keep_within(uint64_t memory_limit) {
 // A growing string briefly holds its bytes twice. So its last growth comes at half the limit, and
 // reserves more than the limit; memory that is never written to costs nothing.
 Result<> BodySink::make_room(std::string& target, size_t size) {
-  if (const size_t next = target.size() + size; next > unchecked_size_max_) {
+  const size_t next = target.size() + size;
+  // Other bodies may have grown since the last check, so a large copy gets a check of its own.
+  const bool copies_much = next > std::max(target.capacity(), large_body);
+  if (next > unchecked_size_max_ || (copies_much && resident_bytes_max_ > 0)) {
     // Resident memory covers all other arriving bodies, but not the temporary copies that this
     // buffer and another need in order to grow.
     if (resident_bytes() + 2 * next > resident_bytes_max_)

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_limit.h"
 #include "net/http/body_codec.h"
 
 namespace alloy::net {
@@ -31,6 +32,17 @@ TEST_CASE("a body is never copied once it has half the size of its limit") {
   }
   CHECK(body.size() + piece.size() > size_max);
   CHECK(copied_max <= size_max / 2);
+}
+
+TEST_CASE("a large body isn't copied once others have taken the memory for it") {
+  std::string body;
+  BodySink sink(body, 0);
+  sink.keep_within(resident_bytes() + (32 << 20));
+  body.reserve(2 << 20);
+  REQUIRE(sink.write(std::string(body.capacity(), 'x')));
+  const std::string other_bodies(resident_bytes() / 10 + (96 << 20), 'x');
+  CHECK_FALSE(sink.write("x"));
+  CHECK(other_bodies.ends_with('x'));
 }
 
 }  // namespace alloy::net
