@@ -193,7 +193,7 @@ bool OpenBatch::lend(Log& log, std::string_view payload, const RecordInfo& info,
 
 bool OpenBatch::set_aside(Log& log, uint64_t sequence) {
   // Without its sequence number, the batch would follow newer ones after a loss of power.
-  (void)sync();
+  if (log.is_synced()) (void)sync();
   // The name includes the time, because an earlier process may have used the same sequence number.
   const auto now = std::chrono::system_clock::now().time_since_epoch() / 1ns;
   std::string path = fmt::format("{}/{}{:016x}-{:x}{}", log.folder(), kept_prefix, sequence,
@@ -274,6 +274,9 @@ BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& lo
     }
     batch->remove();
   }
+  // Closing the removed files frees their room, which may be enough for what a full disk refused.
+  all.clear();
+  log.write_borrowed();
   log.set_synced(was_synced);
   return result;
 }
