@@ -31,7 +31,7 @@ add_test(NAME snmp_modules COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOUR
 set_tests_properties(snmp_modules PROPERTIES TIMEOUT 300 LABELS build)
 
 # Some unit tests can't run under sanitizers (base/system/is_sanitized.h), or take minutes there
-# (base/testing/large_test.h). CI runs their files optimised.
+# (base/testing/large_test.h). CI runs their files with the optimised code.
 file(GLOB_RECURSE unit_test_files ${CMAKE_SOURCE_DIR}/src/*_test.cc)
 set(unsanitized)
 foreach(file ${unit_test_files})
@@ -62,6 +62,12 @@ add_executable(kafka_mock_cluster e2e/kafka_mock_cluster.cc)
 target_link_libraries(kafka_mock_cluster PRIVATE rdkafka)
 
 add_custom_target(e2e_programs DEPENDS alloy kafka_mock_cluster note_syncs outage_peer)
+
+if(NOT ALLOY_FUZZERS)
+  # CI's linter waits for this file (.ci/run).
+  add_custom_target(mark_built COMMAND ${CMAKE_COMMAND} -E touch ${CMAKE_BINARY_DIR}/built)
+  add_dependencies(mark_built unit_tests fuzz_corpus e2e_programs)
+endif()
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND ALLOY_HARDEN)
   add_test(NAME hardening COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/hardening_test.py
