@@ -204,6 +204,48 @@ TEST_CASE("a file that was truncated and renamed while nobody looked is read und
   CHECK(brief(run.read()) == "new ");
 }
 
+TEST_CASE("a copy of a renamed log is not read again, whichever of their targets reads first") {
+  const TestFolder folder;
+  folder.write(many("a"));
+  Run(folder).read();
+  folder.write(many("b"));
+  run_steps(folder,
+            {"cp a.log a.log.2", "echo late >> a.log; mv a.log a.log.1", "echo new >a.log"});
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key == folder.key() ? run.tail : nullptr;
+  };
+  const auto copy = run.make_tail(PositionKey{folder.log + ".2", "{}"});
+  SUBCASE("the log's") { run.read(); }
+  SUBCASE("the copy's, while the log's is between the check of its path and its first read") {
+    run.tail->begin_look();
+    run.tail->complete_look();
+  }
+  run.read_with(*copy);
+  run.read();
+  CHECK(brief(run.read_with(*copy)) == "[b] late new ");
+  CHECK(copy->has_begun());
+}
+
+TEST_CASE("a copy is read if it has lines that came after its log's target had finished the file") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run run(folder);
+  run.environment.find_target = [&](const PositionKey& key) {
+    return key == folder.key() ? run.tail : nullptr;
+  };
+  run.read();
+  run_steps(folder, {"mv a.log a.log.1; echo new > a.log"});
+  for (int i = 0; i < 3; ++i) {
+    run.read();
+    run.clock.advance(70s);
+  }
+  run_steps(folder, {"echo late >> a.log.1; cp a.log.1 a.log.2", "echo later >> a.log.1"});
+  const auto copy = run.make_tail(PositionKey{folder.log + ".2", "{}"});
+  run.read();
+  CHECK(run.read_with(*copy).contains("late "));
+}
+
 TEST_CASE("a copy that is written over the last one is not read again") {
   const TestFolder folder;
   folder.write("");

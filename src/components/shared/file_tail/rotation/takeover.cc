@@ -300,14 +300,19 @@ std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Tu
   const std::shared_ptr<Tail> log = find_log(turn);
   if (log == nullptr || !is_past_of(*log, found.path) || found.info.size == 0) return std::nullopt;
   const RotationContext around = find_context(turn.environment.directories, log->key().path);
+  const int64_t copied = found.info.born_ns;
   for (const ReadMark mark : turn.marks().find(log->key())) {
-    if (mark.is_only_known() || mark.head().empty() || found.info.born_ns < mark.born_ns() ||
-        found.info.born_ns > mark.modified_ns() || log->is_at_path(mark.inode()))
+    if (mark.is_only_known() || mark.head().empty() || copied < mark.born_ns() ||
+        (mark.is_finished() && copied > mark.modified_ns()) || log->is_at_path(mark.inode()))
       continue;
     const auto longer = find_renamed(around, mark.identity());
-    if (longer ? longer->info.size > found.info.size && is_beginning_of(found, longer->bytes())
-               : mark.head().matches(found.bytes()) && is_earlier_state(found.info, mark))
-      return Takeover{.content_read = found.info.size};
+    const bool is_part =
+        longer ? longer->info.size > found.info.size && is_beginning_of(found, longer->bytes())
+               : mark.head().matches(found.bytes()) && is_earlier_state(found.info, mark);
+    if (!is_part) continue;
+    if (copied <= mark.modified_ns()) return Takeover{.content_read = found.info.size};
+    // After a restart, the mark's time is outdated until the log's target reads on in the file.
+    if (longer && copied <= longer->info.modified_ns) return Takeover{.has_to_wait = true};
   }
   return std::nullopt;
 }
@@ -411,21 +416,6 @@ bool has_to_await(const std::shared_ptr<Tail>& log, const FoundFile& found, Turn
 }
 
 }  // namespace
-
-bool GrowthWatch::is_growing(const FileInfo& file, Duration timeout, SteadyTime now) {
-  if (!watched_ || watched_->inode != file.inode)
-    watched_ = {.inode = file.inode, .size = file.size, .found_at = now, .grown_at = now};
-  if (std::exchange(watched_->size, file.size) != file.size) watched_->grown_at = now;
-  return now - watched_->grown_at < timeout && now - watched_->found_at < wait_max;
-}
-
-bool GrowthWatch::is_seen_by(const TargetState& log, const FileInfo& file) {
-  if (!asked_ || asked_->log != &log || asked_->look > log.last_look() ||
-      asked_->file.inode != file.inode ||
-      (file.is_birth_known && asked_->file.born_ns != file.born_ns))
-    asked_ = {.log = &log, .file = file, .look = log.last_look()};
-  return log.last_complete_look() > asked_->look;
-}
 
 bool is_past_of_a_target(const Turn& turn) {
   const std::shared_ptr<Tail> log = find_log(turn);
