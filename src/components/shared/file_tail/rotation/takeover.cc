@@ -296,7 +296,8 @@ std::optional<Takeover> take_over_excluded(const FoundFile& found, Turn& turn) {
 
 // logrotate's `copy` leaves files that only have the beginning of a log. The log's target has no
 // marks for them if that log has been rotated since, but it reads the longer file.
-std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Turn& turn) {
+std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Turn& turn,
+                                                GrowthWatch& growth) {
   const std::shared_ptr<Tail> log = find_log(turn);
   if (log == nullptr || !is_past_of(*log, found.path) || found.info.size == 0) return std::nullopt;
   const RotationContext around = find_context(turn.environment.directories, log->key().path);
@@ -312,7 +313,9 @@ std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Tu
     if (!is_part) continue;
     if (copied <= mark.modified_ns()) return Takeover{.content_read = found.info.size};
     // After a restart, the mark's time is outdated until the log's target reads on in the file.
-    if (longer && copied <= longer->info.modified_ns) return Takeover{.has_to_wait = true};
+    if (longer && copied <= longer->info.modified_ns &&
+        growth.is_growing(found.info, GrowthWatch::wait_max, turn.now()))
+      return Takeover{.has_to_wait = true};
   }
   return std::nullopt;
 }
@@ -370,7 +373,7 @@ Takeover take_over_text(const FoundFile& found, Turn& turn, GrowthWatch& growth)
   if (const auto distant = take_over_distant(found, turn, growth)) return *distant;
   if (was_read_by_predecessor(found, turn) || is_old_generation(found, turn))
     return {.content_read = found.info.size};
-  if (const auto earlier = take_over_earlier_state(found, turn)) return *earlier;
+  if (const auto earlier = take_over_earlier_state(found, turn, growth)) return *earlier;
   return take_over_restored(found, turn, growth);
 }
 
