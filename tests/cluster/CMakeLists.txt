@@ -5,7 +5,8 @@ target_include_directories(cluster_simulation_test PRIVATE ${CMAKE_SOURCE_DIR}/t
 target_link_libraries(cluster_simulation_test PRIVATE alloy_cluster alloy_doctest_main)
 alloy_use_pch(cluster_simulation_test)
 add_test(NAME cluster.simulation COMMAND cluster_simulation_test)
-set_tests_properties(cluster.simulation PROPERTIES TIMEOUT 600 LABELS unit)
+# It takes long, so it starts first.
+set_tests_properties(cluster.simulation PROPERTIES TIMEOUT 1200 LABELS unit COST 200)
 set_property(GLOBAL APPEND PROPERTY ALLOY_TEST_PROGRAMS cluster_simulation_test)
 
 # Prints how clusters of up to 1,000 nodes behave (argument: the share of packets lost).

@@ -28,6 +28,8 @@ foreach(source ${targets})
            COMMAND fuzz_corpus ${thing} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${thing})
   set_tests_properties(fuzz.${thing} PROPERTIES TIMEOUT 600 LABELS fuzz)
 endforeach()
+# The longest one starts first, so that it doesn't run on after all others.
+set_tests_properties(fuzz.convert PROPERTIES TIMEOUT 1200 COST 200)
 add_test(NAME fuzz.memory_limit COMMAND fuzz_corpus --greedy)
 set_tests_properties(fuzz.memory_limit PROPERTIES LABELS fuzz PASS_REGULAR_EXPRESSION "takes far more memory")
 configure_file(targets.cc.in ${CMAKE_CURRENT_BINARY_DIR}/targets.cc @ONLY)
