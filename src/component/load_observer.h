@@ -13,6 +13,8 @@ class LoadObserver {
  public:
   virtual ~LoadObserver() = default;
   virtual void begin_load() = 0;
+  // The load changes or removes a source, so a pipeline may get another customer's data.
+  virtual void note_changing_sources() = 0;
   // All components are updated, and the removed ones have stopped.
   virtual void end_load() = 0;
   // Tells whether the component stores data under a tenant or account that its outputs no longer

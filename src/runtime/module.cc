@@ -217,6 +217,8 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   postpone(*structure, order.postponed);
   auto* const readers = environment_.options.services.find<LogReaders>();
   auto* const gate = environment_.options.services.find<HandoverGate>();
+  auto* const observer = environment_.options.services.find<LoadObserver>();
+  if (observer != nullptr && order.changes_sources) observer->note_changing_sources();
   const StructurePointer previous = this->structure();
   std::shared_ptr<void> pause;
   for (size_t step = 0; step < order.places.size(); ++step) {

@@ -245,6 +245,10 @@ UpdateOrder Comparison::order_updates(const std::vector<uint32_t>& outdated) {
   for (const uint32_t index : outdated) order.changes[index] = true;
   const std::vector<uint32_t> takers = find_changed_takers(order.changes);
   note_changing_servers(takers, order);
+  order.changes_sources = std::ranges::any_of(previous_.members, [&](const Member& member) {
+    const uint32_t* const after = next_.find(*member.node);
+    return (after == nullptr || order.changes[*after]) && has_source(*member.node);
+  });
   for (const uint32_t taker : takers) {
     if (is_built_in(*next_.members[taker].node)) changing.insert(taker);
     std::set<uint32_t> own = find_leaving(*next_.members[taker].node);

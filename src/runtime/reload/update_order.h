@@ -33,6 +33,7 @@ struct UpdateOrder {
   std::vector<uint32_t> rebuilt_sources;
   // Set if data from outside the module would pass a changed component that it is meant to bypass.
   bool reroutes_exports = false;
+  bool changes_sources = false;  // Set if a running source may change, or is removed.
   // Both containers are keyed by indices into `places`. A standstill begins before the element at
   // its key, and ends after the element at the next index in `standstill_ends`.
   std::map<size_t, Standstill> standstills;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <ranges>
 #include <set>
 #include <utility>
@@ -177,8 +178,10 @@ void StoredData::begin_load() {
   const SerialLock beginning(loads_mutex_);
   if (++loads_ > 1) return;
   const MutexLock lock(mutex_);
+  are_writers_changing_ = true;
   forget_ended_claims();
   logins_before_load_.clear();
+  gained_logins_.clear();
   for (const auto& [folder, claim] : claims_) {
     if (claim->age == Claim::Age::has_looked) claim->age = Claim::Age::is_old;
     logins_before_load_.insert(claim->logins_.begin(), claim->logins_.end());
@@ -209,6 +212,7 @@ void StoredData::end_load() {
             logins_in(QueueStore::peek_reader_keys(queue::real_file_system(), folder)));
   }
   has_loaded_ = true;
+  are_writers_changing_ = are_sources_changing_ = false;
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
   loads_ = 0;  // Reset first, or a queue could wait for a takeover that it has missed.
@@ -224,13 +228,23 @@ void StoredData::settle(Settling step) const {
   }
 }
 
+void StoredData::note_logins(Claim& claim, const Keys& keys) {
+  std::set<std::string> former = std::exchange(claim.logins_, logins_in(keys.next));
+  if (!has_loaded_ && !claim.keys_before_load_) {
+    former = logins_in(keys.former);
+    logins_before_load_.insert(former.begin(), former.end());
+  }
+  if (is_loading())
+    std::ranges::set_difference(claim.logins_, former,
+                                std::inserter(gained_logins_, gained_logins_.end()));
+  else if (former != claim.logins_)
+    gained_logins_.clear();  // A token that is renewed later has nothing to do with that load.
+}
+
 void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) {
   const MutexLock lock(mutex_);
   claim.place_ = place;
-  if (!keys.leads_to_components) {
-    claim.logins_ = logins_in(keys.next);
-    if (!has_loaded_ && !claim.keys_before_load_) logins_before_load_.merge(logins_in(keys.former));
-  }
+  if (!keys.leads_to_components) note_logins(claim, keys);
   claim.keys_ = std::move(keys.next);
   if (is_loading() && !claim.keys_before_load_) claim.keys_before_load_ = std::move(keys.former);
 }
@@ -281,14 +295,17 @@ bool StoredData::are_of_two_pipelines(const DestinationIdentity& former,
   const std::string gone = login_of(former);
   const std::string added = login_of(next);
   const MutexLock lock(mutex_);
+  if (gone == added || !logins_before_load_.contains(gone)) return false;
+  if (gained_logins_.contains(gone)) return true;
   const size_t writers_before = logins_before_load_.count(added);
-  if (gone == added || writers_before == 0 || !logins_before_load_.contains(gone)) return false;
-  // While two writers swap destinations during a load, one destination briefly has both.
-  if (is_loading()) return true;
+  // While two writers swap destinations, one destination briefly has both. A writer that takes
+  // `former` over may also come later in the load, but it needs a source to change as well.
+  if (are_writers_changing_) return writers_before > 0 || are_sources_changing_;
   const auto sends_there = [&](const auto& claim) {
     return !claim->has_ended_ && claim->logins_.contains(added);
   };
-  return std::cmp_less_equal(std::ranges::count_if(claims_ | std::views::values, sends_there),
+  return writers_before > 0 &&
+         std::cmp_less_equal(std::ranges::count_if(claims_ | std::views::values, sends_there),
                              writers_before);
 }
 

@@ -89,9 +89,12 @@ class StoredData final : public LoadObserver {
   void note_new_folder();
 
   void begin_load() override;
+  void note_changing_sources() override { are_sources_changing_ = true; }
   void end_load() override;
   bool stores_for_former_owner(std::string_view global_id) const override;
   bool is_loading() const { return loads_ > 0; }
+  // Tells whether a load may still give writers other destinations.
+  bool are_writers_changing() const { return are_writers_changing_; }
   bool has_loaded() const { return has_loaded_; }
   // A queue calls this with the names of its readers whenever it gets outputs.
   struct Keys {
@@ -110,8 +113,9 @@ class StoredData final : public LoadObserver {
   // component that still exists.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether two destinations belong to different pipelines, rather than being one backend
-  // with a new address or token: both were in use before the last load, and `next` has gained no
-  // writer.
+  // with a new address or token. The last load has then given `former` to another writer, or both
+  // were in use before it and `next` has gained no writer. While writers are changing, the answer
+  // is true whenever that may still turn out so.
   bool are_of_two_pipelines(const DestinationIdentity& former,
                             const DestinationIdentity& next) const;
   // Tells whether another pipeline's destination has taken the place of one in `former`.
@@ -152,6 +156,7 @@ class StoredData final : public LoadObserver {
   std::vector<std::shared_ptr<Claim>> live_claims() const;
   std::vector<std::shared_ptr<Claim>> claims_of(std::string_view component_id) const;
   void forget_ended_claims() const REQUIRES(mutex_);
+  void note_logins(Claim& claim, const Keys& keys) REQUIRES(mutex_);
   void settle(Settling step) const;
   std::string family_of(std::string_view component_folder) const;
   std::vector<std::string> others_listed_under(const std::string& key, const std::string& own);
@@ -164,9 +169,12 @@ class StoredData final : public LoadObserver {
   std::atomic<uint64_t> orphans_ = 0;
   SerialMutex loads_mutex_;  // Held while a load begins or ends.
   std::atomic<int> loads_ = 0;
+  std::atomic<bool> are_writers_changing_ = false;
+  std::atomic<bool> are_sources_changing_ = false;
   std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
   std::multiset<std::string> logins_before_load_ GUARDED_BY(mutex_);
+  std::set<std::string> gained_logins_ GUARDED_BY(mutex_);  // The last load gave them to a writer.
   // Caches the folders of each family, and of each block in former foreach items. The map is empty
   // when they have to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);
