@@ -14,10 +14,8 @@ constexpr Duration on_time = 1ms;
 constexpr Duration too_late = 4ms;
 // The initial limit of parallel scrapes is this many times the minimum.
 constexpr double window_start = 4;
-// The least free memory that is required for each target that is scraped for the first time.
-constexpr uint64_t new_bytes_min = 2 << 20;
-// A new target is expected to have as many series as the known ones, and each to need this much.
-constexpr uint64_t new_series_bytes = 1000;
+// The free memory that is required for each target that is scraped for the first time.
+constexpr uint64_t new_bytes = 2 << 20;
 constexpr double window_max = 10'000;
 // The limit of parallel scrapes grows and shrinks by this fraction.
 constexpr double step = 1.0 / 8;
@@ -45,11 +43,8 @@ ScrapeGate::ScrapeGate(Clock& clock, MemoryBudget& memory, unsigned threads)
 // Scrapes that need memory get it while there is some, a few at a time.
 bool ScrapeGate::has_room(bool needs_memory) {
   if (static_cast<double>(under_way_) >= window_) return false;
-  if (needs_memory && new_under_way_ > 0) {
-    const uint64_t usual_series = series_ / std::max<uint64_t>(known_targets_, 1);
-    const uint64_t new_bytes = std::max(new_bytes_min, usual_series * new_series_bytes);
-    if (memory_.room() / new_bytes <= new_under_way_) return false;
-  }
+  if (needs_memory && new_under_way_ > 0 && memory_.room() / new_bytes <= new_under_way_)
+    return false;
   return !needs_memory || !is_full(memory_);
 }
 
@@ -157,6 +152,12 @@ bool ScrapeGate::must_give_way(const Turn& turn) {
   if (2 * turn.series * known_targets_ < series_) return false;
   memory_.note_shortage();
   return true;
+}
+
+// The size of a new target is unknown at its admission, so those that were admitted together may
+// have used up the memory by now.
+bool ScrapeGate::must_drop_page(const Turn& turn) {
+  return turn.needs_memory ? is_full(memory_) : must_give_way(turn);
 }
 
 // Adjusts the scrape limit to the timer's delay. Returns the time until the next probe, or 0.

@@ -60,6 +60,8 @@ class ScrapeGate {
   bool has_many_series() const;
   // Tells whether the target has to give up its series before it asks to enter.
   bool must_give_way(const Turn& turn);
+  // Tells whether an admitted scrape has to drop the page that it has fetched.
+  bool must_drop_page(const Turn& turn);
 
   // Adjusts the number of parallel scrapes while some of them wait, until it is asked to stop.
   Task<> run(StopToken stop);

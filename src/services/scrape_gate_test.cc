@@ -208,24 +208,6 @@ TEST_CASE_FIXTURE(GateFixture, "of headrooms that are used in turn, the largest 
   CHECK_FALSE(memory.is_headroom_short());
 }
 
-TEST_CASE("the larger the known targets are, the fewer new ones are scraped at once") {
-  const auto count_admitted = [](size_t known_series) {
-    ManualClock clock;
-    MemoryBudget memory(100 << 20, clock, [] { return 0; });
-    ScrapeGate gate(clock, memory, 2);
-    ScrapeGate::Turn known;
-    gate.set_series(known, known_series);
-    ScrapeGate::Turn fresh;
-    fresh.needs_memory = true;
-    int count = 0;
-    while (gate.try_to_enter(fresh)) ++count;
-    return count;
-  };
-  CHECK(count_admitted(100) == 24);
-  CHECK(count_admitted(20'000) == 5);
-  CHECK(count_admitted(1'000'000) == 1);
-}
-
 TEST_CASE_FIXTURE(GateFixture, "large targets give way when memory has run out") {
   ScrapeGate::Turn large;
   ScrapeGate::Turn small;

@@ -265,7 +265,7 @@ Task<> TargetLoop::scrape() {
   }
   // Memory may have run out while this page was on its way.
   ScrapeGate* const gate = environment_.gate;
-  if (fetched.lacks_memory || (gate != nullptr && gate->must_give_way(turn_))) {
+  if (fetched.lacks_memory || (gate != nullptr && gate->must_drop_page(turn_))) {
     // The cached series of all targets may leave no memory for any response, so they are freed
     // here.
     if (gate != nullptr && gate->has_many_series()) give_up_series();
