@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 #include <doctest/doctest.h>
 
@@ -53,12 +54,10 @@ TEST_CASE_FIXTURE(Fixture,
   for (const Moment moment : {Moment::running, Moment::stop}) {
     REQUIRE(write_state(top + "/own", "\x02\x20\x01", moment).has_value());
     const std::string copy = top + (moment == Moment::stop ? "/moved" : "/backup");
-    // The clock of the file system is coarse, so the first copy may have the same times.
-    do {
-      std::filesystem::remove_all(copy);
-      std::filesystem::copy(top + "/own", copy);
-    } while (std::filesystem::last_write_time(copy + "/run") <=
-             std::filesystem::last_write_time(top + "/own"));
+    // The clock of the file system is coarse, so an immediate copy would have the same times.
+    const int64_t written_ns = inspect(top + "/own").value().changed_ns;
+    while (file_time_now() <= written_ns) std::this_thread::yield();
+    std::filesystem::copy(top + "/own", copy);
     const bool is_noticed = moment == Moment::running || inspect(copy).value().is_birth_known;
     CHECK(read_state(copy).has_value() != is_noticed);
     CHECK(read_state(copy).value().empty() == is_noticed);
