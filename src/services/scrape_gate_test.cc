@@ -221,6 +221,19 @@ TEST_CASE_FIXTURE(GateFixture, "large targets give way when memory has run out")
   CHECK_FALSE(gate.must_give_way(small));
 }
 
+TEST_CASE_FIXTURE(GateFixture, "a new target drops its page if the memory has filled meanwhile") {
+  ScrapeGate::Turn fresh;
+  fresh.needs_memory = true;
+  ScrapeGate::Turn known;
+  gate.set_series(known, 5000);
+  REQUIRE(gate.try_to_enter(fresh));
+  CHECK_FALSE(gate.must_drop_page(fresh));
+  used = 950;
+  clock.advance(1s);
+  CHECK(gate.must_drop_page(fresh));
+  CHECK_FALSE(gate.must_drop_page(known));
+}
+
 TEST_CASE_FIXTURE(GateFixture, "new targets begin again once there is memory") {
   used = 950;
   Visitor& fresh = add(true);
