@@ -205,6 +205,9 @@ void DurableQueue::decide_backlogs() {
       return was_of_another(context_, place_, key, heir);
     };
     const bool has_lost_heirs = std::erase_if(heirs, is_foreign) > 0 && heirs.empty();
+    std::erase_if(heirs, [&](const std::string& heir) {
+      return leads_to_components_ && leads_to_other_writers(*context_.stored, key, heir);
+    });
     const std::vector<QueueStore::LogPointer> logs = store_->queues_of(key);
     using enum StoredData::Among;
     const bool has_moved = context_.stored->has_new_owner(place_, key, all_items);

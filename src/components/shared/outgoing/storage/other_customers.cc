@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/contains.h"
+#include "components/shared/outgoing/storage/sample_route.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/unowned_mark.h"
 
@@ -63,6 +64,14 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
     });
   }
   return is_found;
+}
+
+bool leads_to_other_writers(const StoredData& stored, const std::string& former,
+                            const std::string& heir) {
+  const OutputIdentity before = destinations_of_reader(former);
+  const OutputIdentity after = destinations_of_reader(heir);
+  return !stored.are_writers_changing() && stored.changes_pipeline(before, after) &&
+         find_replaced(before, after, &stored) == Replaced::all;
 }
 
 }  // namespace alloy::outgoing

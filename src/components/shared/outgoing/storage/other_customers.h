@@ -23,4 +23,9 @@ std::vector<std::vector<size_t>> find_heirs_after_removal(const std::vector<std:
 bool was_of_another(const QueueContext& context, const QueuePlace& place, const std::string& former,
                     const std::string& heir);
 
+// Tells whether the reader `heir` leads only to other writers than the reader `former`. Behind
+// otelcol.exporter.loki and .prometheus, all writers have that exporter's name, and look like one.
+bool leads_to_other_writers(const StoredData& stored, const std::string& former,
+                            const std::string& heir);
+
 }  // namespace alloy::outgoing
