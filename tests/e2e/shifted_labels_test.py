@@ -92,6 +92,21 @@ class ShiftedLabels(StoreStory):
         self.restart(numbered(pipeline, BEFORE))
         self.check_arrivals({site: self.clients[site].acknowledged for site in BEFORE})
 
+    def test_backlogs_stay_with_tokens_that_were_renewed_in_their_files(self):
+        def pipeline(label, site):
+            header = f'header {{\nkey = "X-Customer-Token"\nvalue_file = "{self.folder / site}"\n}}'
+            return (self.source(label, site, f"{EXPORTER}.{label}") + block("otelcol.auth.headers", label, header)
+                    + exporter(label, self.backend.url("shared")).replace("client {", f"client {{\nauth = otelcol.auth.headers.{label}.handler"))
+        for site in AFTER:
+            (self.folder / site).write_text(f"{site}1")
+        self.start("points", pipeline)
+        for site in AFTER:
+            (self.folder / "next").write_text(f"{site}2")
+            (self.folder / "next").rename(self.folder / site)
+        eventually(lambda: {"shared/a2", "shared/b2"} <= {site for site, _ in self.backend.failures})
+        self.reload(numbered(pipeline, AFTER))
+        self.check_arrivals({f"shared/{site}2": self.clients[site].acknowledged for site in BEFORE})
+
 
 class ShiftedTotals(Story):
     def pipeline(self, label, site):
