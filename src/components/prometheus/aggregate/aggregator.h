@@ -304,7 +304,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   void note(Counted counted, size_t samples = 1);
   void refuse(size_t samples) REQUIRES(mutex_);
 
-  Closed close_with(const Closings& closings) REQUIRES(mutex_);
+  Closed close_with(Closings closings) REQUIRES(mutex_);
   bool has_passed(const Series& series) REQUIRES(mutex_);
   void report_contested(const Group& group) REQUIRES(mutex_);
   std::string withhold_contested(Results& results, const Closings& closings) REQUIRES(mutex_);
@@ -383,6 +383,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // The size of the output when there was last enough memory to close the intervals.
   size_t closable_output_bytes_ GUARDED_BY(mutex_) = 0;
   bool has_refused_ GUARDED_BY(mutex_) = false;
+  bool had_refused_ GUARDED_BY(mutex_) = false;  // The same, between the last two closings.
   bool has_shared_sources_ GUARDED_BY(mutex_) = false;
   std::string for_others_ GUARDED_BY(mutex_);
   RecordWriter writer_ GUARDED_BY(mutex_);

@@ -74,7 +74,7 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   if (second_ms < std::max(next_look_ms_, rested_ms_) && since_last_ms < timing.interval_ms)
     return std::nullopt;
 
-  const Closings closings(table_, now_ms_, Closings::Occasion::usual);
+  Closings closings(table_, now_ms_, Closings::Occasion::usual);
   const bool closes = is_worthwhile(closings, closings.here, since_last_ms, timing.interval_ms) ||
                       (has_refused_ && 2 * since_last_ms >= timing.interval_ms);
   next_look_ms_ = timing.end_from(now_ms_ + 1);
@@ -85,7 +85,7 @@ std::optional<Aggregator::Closed> Aggregator::close_intervals() {
   rested_ms_ = second_ms + static_cast<int64_t>(rest_ms);
   if (!closes) return std::nullopt;
   closed_ms_ = second_ms;
-  return close_with(closings);
+  return close_with(std::move(closings));
 }
 
 Aggregator::Closed Aggregator::close_at_stop(Closings::Occasion occasion) {
@@ -95,7 +95,7 @@ Aggregator::Closed Aggregator::close_at_stop(Closings::Occasion occasion) {
   return close_with(Closings(table_, now_ms_, occasion));
 }
 
-Aggregator::Closed Aggregator::close_with(const Closings& closings) {
+Aggregator::Closed Aggregator::close_with(Closings closings) {
   Results results(table_, closings, now_ms_);
   std::string problem = withhold_contested(results, closings);
   if (problem.empty()) problem = rules_problem_;
@@ -111,11 +111,11 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
         fmt::format("the senders of {} disagree whether it is a counter: give its rule a type",
                     store_.describe(*group.result));
   }
-  const bool has_refused = std::exchange(has_refused_, false);
-  if (has_refused)
+  had_refused_ = std::exchange(has_refused_, false);
+  if (had_refused_)
     problem = "new series are dropped, because max_series or the memory limit is reached";
   table_.forget_idle(static_cast<uint32_t>(now_ms_ / 1000),
-                     has_refused ? Table::Room::lacking : Table::Room::enough);
+                     had_refused_ ? Table::Room::lacking : Table::Room::enough);
   if (now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms) former_rules_ = {};
   if (!former_places_.empty() && now_ms_ - rules_changed_ms_ > table_.timing().stale_after_ms) {
     former_places_ = std::vector<Place>();
@@ -126,14 +126,18 @@ Aggregator::Closed Aggregator::close_with(const Closings& closings) {
   note_size();
   results_.set(static_cast<double>(table_.groups_count()));
   lag_.set(static_cast<double>(closings.lag_ms) / 1000);
-  return {std::move(results), write_state(), std::move(problem), doubts_about(table_, closings)};
+  std::vector<std::string> doubts = doubts_about(table_, closings);
+  closings.groups = std::vector<Closing>();  // The state can use their memory.
+  return {std::move(results), write_state(), std::move(problem), std::move(doubts)};
 }
 
-// Only about two thirds of the results' estimated memory is really used. Reserving all of it would
-// keep a full program from scraping its targets again after it has restored its totals.
+// A closing in time uses about two thirds of the results' estimated memory, and a late one all of
+// it. Always reserving all would keep a full program from scraping its targets again after it has
+// restored its totals. But while series are refused, further targets would be of no use anyway.
 void Aggregator::note_size() {
   inputs_.set(static_cast<double>(table_.inputs_count()));
-  headroom_.set((2 * closing_bytes() + table_.inputs_count() * closing_bytes_per_input) / 3);
+  const size_t usual = (2 * closing_bytes() + table_.inputs_count() * closing_bytes_per_input) / 3;
+  headroom_.set(has_refused_ || had_refused_ ? closing_bytes() : usual);
 }
 
 // Tells whether a sample of the series was passed on unaggregated since the last call.

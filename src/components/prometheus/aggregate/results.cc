@@ -103,14 +103,16 @@ void Results::end_family(const SeriesStore& store) {
     for (size_t i = 0; i < group->outputs.size(); ++i) {
       const std::string_view name = store.label(*group->outputs[i], metric_name_label);
       if (!part.types.families().empty() && part.types.families().back().name == name) continue;
-      series_.push_back(group->outputs[i]);
+      keep(group->outputs[i]);
       const bool counts = group->is_total() && group->rule->outputs[i].function == Output::sum;
       const FamilyType counting = is_histogram ? FamilyType::histogram : FamilyType::counter;
       part.types.add(name, counts ? counting : FamilyType::gauge);
     }
   }
   family_.clear();
-  if (part.points.size() + part.filled >= samples_per_batch) parts_.emplace_back();
+  if (part.points.size() + part.filled < samples_per_batch) return;
+  part.points.shrink_to_fit();
+  parts_.emplace_back();
 }
 
 void Results::add_group(Subject& subject, const Closing& closing, int64_t now_ms) {
@@ -349,12 +351,18 @@ void Results::add_total(Subject& subject, int64_t time_ms, Amount increase,
   add_sample(time_ms);
 }
 
+// A late closing has several points of each series, and one reference is enough for them.
+const Series* Results::keep(const SeriesRef& series) {
+  if (series_.empty() || series_.back().get() != series.get()) series_.push_back(series);
+  return series.get();
+}
+
 void Results::add(const SeriesRef& series, int64_t time_ms, double value) {
-  parts_.back().points.push_back({series_.emplace_back(series).get(), time_ms, value});
+  parts_.back().points.push_back({keep(series), time_ms, value});
 }
 
 void Results::add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram) {
-  parts_.back().points.push_back({.series = series_.emplace_back(series).get(),
+  parts_.back().points.push_back({.series = keep(series),
                                   .time_ms = time_ms,
                                   .histogram = &natives_.emplace_back(histogram.to_native())});
 }

@@ -66,6 +66,7 @@ class Results {
                  Gap gap = Gap::empty);
   void add_total(Subject& subject, int64_t time_ms, Amount increase, const SeriesRef* series);
   void add_own_points(Group& group, int64_t until_ms, const SeriesRef* series);
+  const Series* keep(const SeriesRef& series);
   void add(const SeriesRef& series, int64_t time_ms, double value);
   void add(const SeriesRef& series, int64_t time_ms, const Buckets& histogram);
   // Fills the gap before the point that was added last.
@@ -74,7 +75,7 @@ class Results {
   Timing timing_;
   std::vector<Part> parts_;
   std::vector<const Group*> family_;  // The latest groups; all share one owner key.
-  std::vector<SeriesRef> series_;
+  std::deque<SeriesRef> series_;
   std::deque<NativeHistogram> natives_;
 };
 
