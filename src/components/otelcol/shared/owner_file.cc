@@ -42,8 +42,9 @@ std::string OwnerFile::named_value() const {
 void OwnerFile::identify(outgoing::DestinationIdentity& destination) const {
   const std::string value = named_value();
   if (place_.header.empty()) return destination.add_account(value);
-  if (owner_in(value.empty() ? "any" : value) != owner_in(""))
-    return destination.add_header(place_.header, value);
+  const auto [tenant, account] = owner_in(value.empty() ? "any" : value);
+  if (!tenant.empty()) return destination.add_header(place_.header, value);
+  destination.add_account(account);
   // A token is renewed without a new handler, so only the path of its file tells whose it is.
   destination.add_header(place_.header, place_.path);
   outgoing::add_token_file(destination, place_.path);

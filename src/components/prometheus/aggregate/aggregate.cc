@@ -190,15 +190,16 @@ Task<> Aggregate::restore(Duration interval, Duration stale_after) {
 }
 
 // A new tenant must not get the old tenant's totals, as when two pipelines swap their labels.
-// Returns false while a configuration load may still route the results back to the old tenant.
+// Returns false during a load, since only its end shows whose the new destinations are.
 bool Aggregate::follow_destinations() {
   const outgoing::OutputIdentity present = aggregator_->sample_destinations();
   std::string key = outgoing::reader_key_of(present);
   if (present.empty() || key == destinations_) return true;
   const outgoing::OutputIdentity former = outgoing::destinations_of_reader(destinations_);
   const auto* const stored = options().services.find<outgoing::StoredData>();
+  if (!former.empty() && stored != nullptr && stored->is_loading() && moment_ == Moment::running)
+    return false;
   if (outgoing::find_replaced(former, present, stored) == outgoing::Replaced::all) {
-    if (stored != nullptr && stored->is_loading() && moment_ == Moment::running) return false;
     logger().warn(
         "this node drops its totals, because the results go to another tenant or account");
     const size_t unsent =

@@ -133,11 +133,12 @@ Aggregator::Closed Aggregator::close_with(Closings closings) {
 
 // A closing in time uses about two thirds of the results' estimated memory, and a late one all of
 // it. Always reserving all would keep a full program from scraping its targets again after it has
-// restored its totals. But while series are refused, further targets would be of no use anyway.
+// restored its totals. So that is only done while series are refused for lack of memory.
 void Aggregator::note_size() {
   inputs_.set(static_cast<double>(table_.inputs_count()));
   const size_t usual = (2 * closing_bytes() + table_.inputs_count() * closing_bytes_per_input) / 3;
-  headroom_.set(has_refused_ || had_refused_ ? closing_bytes() : usual);
+  const bool lacks_memory = (has_refused_ || had_refused_) && table_.inputs_count() < inputs_max_;
+  headroom_.set(lacks_memory ? closing_bytes() : usual);
 }
 
 // Tells whether a sample of the series was passed on unaggregated since the last call.

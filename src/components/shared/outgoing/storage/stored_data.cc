@@ -234,11 +234,14 @@ void StoredData::note_logins(Claim& claim, const Keys& keys) {
     former = logins_in(keys.former);
     logins_before_load_.insert(former.begin(), former.end());
   }
-  if (is_loading())
+  if (is_loading()) {
     std::ranges::set_difference(claim.logins_, former,
                                 std::inserter(gained_logins_, gained_logins_.end()));
-  else if (former != claim.logins_)
-    gained_logins_.clear();  // A token that is renewed later has nothing to do with that load.
+    return;
+  }
+  // A token that is renewed after the load has nothing to do with it.
+  for (const std::string& login : former)
+    if (!claim.logins_.contains(login)) gained_logins_.erase(login);
 }
 
 void StoredData::note_outputs(Claim& claim, const QueuePlace& place, Keys keys) {
