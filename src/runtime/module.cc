@@ -41,6 +41,11 @@ ObservedLoad observe_load(const Services& services) {
   return ObservedLoad(services);
 }
 
+void announce_order(const Services& services, const UpdateOrder& order) {
+  auto* const observer = services.find<LoadObserver>();
+  if (observer != nullptr && order.changes_sources) observer->note_changing_sources();
+}
+
 // A module that loads by itself, as for a discovered target, also reads one generation of files.
 FileSnapshotPointer snapshot_for_load(const Environment& environment) {
   FileSnapshotPointer files = environment.files.get();
@@ -153,6 +158,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   forget_shut_nodes(*next);
 
   const ObservedLoad observed = observe_load(environment_.options.services);
+  announce_order(environment_.options.services, order);
   if (previous != nullptr)
     for (const Member& member : previous->members)
       if (next->find(*member.node) == nullptr) announce_removal(*member.node);
@@ -217,8 +223,6 @@ Task<syntax::Diagnostics> Module::evaluate_all(StructurePointer structure, Updat
   postpone(*structure, order.postponed);
   auto* const readers = environment_.options.services.find<LogReaders>();
   auto* const gate = environment_.options.services.find<HandoverGate>();
-  auto* const observer = environment_.options.services.find<LoadObserver>();
-  if (observer != nullptr && order.changes_sources) observer->note_changing_sources();
   const StructurePointer previous = this->structure();
   std::shared_ptr<void> pause;
   for (size_t step = 0; step < order.places.size(); ++step) {
@@ -443,6 +447,7 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts
     self->accept_prepared_texts(*present);
   }
   UpdateOrder order = self->order_change(present.get(), *present);
+  announce_order(self->environment_.options.services, order);
   if (!texts.empty()) order.left_out = find_unreached(*present, order.changes);
   co_await self->evaluate_all(present, std::move(order), Occasion::change, &may_pass);
   if (!texts.empty()) {
