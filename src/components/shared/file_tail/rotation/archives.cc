@@ -136,6 +136,17 @@ std::vector<Archive> find_archives(const RotationContext& around, int64_t writte
   return found;
 }
 
+bool begins_archive(const FoundFile& part, int64_t written_ns, const RotationContext& around) {
+  const int64_t size = part.text_size();
+  if (size < int64_t{Head::size_max}) return false;
+  const Identity text{.head = Head::of_file(part.bytes(), size),
+                      .print = Print::of_file(part.bytes(), size)};
+  return std::ranges::any_of(find_archives(around, written_ns - 1), [&](const Archive& archive) {
+    return archive.file.info.modified_ns == written_ns &&
+           ArchiveReader(archive.file).has_content_of(text);
+  });
+}
+
 std::vector<int64_t> find_streams(const Archive& archive, const std::function<bool()>& is_stopped) {
   constexpr size_t step = size_t{256} << 10;
   const std::string_view magic =

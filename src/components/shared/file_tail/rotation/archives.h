@@ -23,6 +23,10 @@ struct Archive {
 std::vector<Archive> find_archives(const RotationContext& around, int64_t written_after_ns,
                                    int64_t or_made_after_ns = no_time_limit);
 
+// Tells whether the archive that was written at this time begins with all of a plain file. A file
+// of less than a kilobyte may be a header, and doesn't count.
+bool begins_archive(const FoundFile& part, int64_t written_ns, const RotationContext& around);
+
 // Returns the offsets at which compressed streams may begin. `gzip -c log >> log.gz` adds one.
 std::vector<int64_t> find_streams(const Archive& archive, const std::function<bool()>& is_stopped);
 

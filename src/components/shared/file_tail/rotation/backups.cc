@@ -80,4 +80,9 @@ bool is_made_by_copying(const FileInfo& copy, const FileInfo& log) {
          log.modified_ns + second_ns < copy.born_ns;
 }
 
+bool may_be_whole_copy(const FileInfo& copy, const FileInfo& renamed) {
+  return copy.size >= int64_t{Head::size_max} && copy.size == renamed.size &&
+         copy.changed_ns <= renamed.changed_ns;
+}
+
 }  // namespace alloy::file_tail

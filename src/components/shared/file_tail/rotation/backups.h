@@ -36,4 +36,8 @@ bool has_grown_beside(const FileInfo& file, const FileInfo& log);
 // same header, or get the same lines at the same time.
 bool is_made_by_copying(const FileInfo& copy, const FileInfo& log);
 
+// Tells whether a file may be a copy of all of a log, made before that log was renamed. The next
+// run of a job may have the same text, but a rotation moves its file after the older one.
+bool may_be_whole_copy(const FileInfo& copy, const FileInfo& renamed);
+
 }  // namespace alloy::file_tail

@@ -205,26 +205,34 @@ TEST_CASE("a file that was truncated and renamed while nobody looked is read und
 }
 
 TEST_CASE("a copy of a renamed log is not read again, whichever of their targets reads first") {
-  const TestFolder folder;
-  folder.write(many("a"));
-  Run(folder).read();
-  folder.write(many("b"));
-  run_steps(folder,
-            {"cp a.log a.log.2", "echo late >> a.log; mv a.log a.log.1", "echo new >a.log"});
-  Run run(folder);
-  run.environment.find_target = [&](const PositionKey& key) {
-    return key == folder.key() ? run.tail : nullptr;
-  };
-  const auto copy = run.make_tail(PositionKey{folder.log + ".2", "{}"});
-  SUBCASE("the log's") { run.read(); }
-  SUBCASE("the copy's, while the log's is between the check of its path and its first read") {
-    run.tail->begin_look();
-    run.tail->complete_look();
+  for (const std::string_view rotation :
+       {"echo late >> a.log; mv a.log a.log.1", "mv a.log a.log.1",
+        "echo late >> a.log; mv a.log a.log.1; gzip a.log.1", "mv a.log a.log.1; gzip a.log.1"}) {
+    for (const bool has_log_read : {true, false}) {
+      INFO(rotation, ", the log's target reads first: ", has_log_read);
+      const TestFolder folder;
+      folder.write(many("a"));
+      Run(folder).read();
+      folder.write(many("b"));
+      run_steps(folder, {"cp a.log a.log.2", rotation, "echo new >a.log"});
+      Run run(folder);
+      run.environment.find_target = [&](const PositionKey& key) {
+        return key == folder.key() ? run.tail : nullptr;
+      };
+      const auto copy = run.make_tail(PositionKey{folder.log + ".2", "{}"});
+      if (has_log_read) {
+        run.read();
+      } else {  // The log's target is between the check of its path and its first read.
+        run.tail->begin_look();
+        run.tail->complete_look();
+      }
+      run.read_with(*copy);
+      run.read();
+      CHECK(brief(run.read_with(*copy)) ==
+            (rotation.contains("late") ? "[b] late new " : "[b] new "));
+      CHECK(copy->has_begun());
+    }
   }
-  run.read_with(*copy);
-  run.read();
-  CHECK(brief(run.read_with(*copy)) == "[b] late new ");
-  CHECK(copy->has_begun());
 }
 
 TEST_CASE("a copy is read if it has lines that came after its log's target had finished the file") {

@@ -301,16 +301,22 @@ std::optional<Takeover> take_over_earlier_state(const FoundFile& found, const Tu
   const std::shared_ptr<Tail> log = find_log(turn);
   if (log == nullptr || !is_past_of(*log, found.path) || found.info.size == 0) return std::nullopt;
   const RotationContext around = find_context(turn.environment.directories, log->key().path);
-  const int64_t copied = found.info.born_ns;
+  const int64_t born = found.info.born_ns, size = found.info.size;
   for (const ReadMark mark : turn.marks().find(log->key())) {
-    if (mark.is_only_known() || mark.head().empty() || copied < mark.born_ns() ||
-        (mark.is_finished() && copied > mark.modified_ns()) || log->is_at_path(mark.inode()))
-      continue;
+    if (mark.is_only_known() || mark.head().empty() || log->is_at_path(mark.inode())) continue;
+    // The mark of an unpacked file has the time of its archive as its birth time.
+    if (born <= mark.born_ns() && (!mark.is_finished() || mark.offset() >= size) &&
+        mark.head().matches(found.bytes()) && begins_archive(found, mark.born_ns(), around))
+      return Takeover{.content_read = size};
+    if (born < mark.born_ns() || (mark.is_finished() && born > mark.modified_ns())) continue;
     const auto longer = find_renamed(around, mark.identity());
+    const bool is_whole = longer && may_be_whole_copy(found.info, longer->info);
     const bool is_part =
-        longer ? longer->info.size > found.info.size && is_beginning_of(found, longer->bytes())
+        longer ? (is_whole || longer->info.size > size) && is_beginning_of(found, longer->bytes())
                : mark.head().matches(found.bytes()) && is_earlier_state(found.info, mark);
     if (!is_part) continue;
+    // A whole copy is younger than the log's last line, but has the log as it was then.
+    const int64_t copied = is_whole ? longer->info.modified_ns : born;
     if (copied <= mark.modified_ns()) return Takeover{.content_read = found.info.size};
     // After a restart, the mark's time is outdated until the log's target reads on in the file.
     if (longer && copied <= longer->info.modified_ns &&
