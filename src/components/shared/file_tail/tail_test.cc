@@ -1,7 +1,10 @@
 #include "components/shared/file_tail/tail.h"
 
+#include <set>
+
 #include <doctest/doctest.h>
 
+#include "base/text.h"
 #include "components/shared/testing/tail_fixture.h"
 
 namespace alloy::file_tail {
@@ -126,6 +129,38 @@ TEST_CASE("archives without an ending are unpacked") {
   run_steps(folder, {"echo two >> a.log", "gzip < a.log > a.log.2; rm a.log", "echo three > a.log",
                      "gzip < a.log > a.log.1; rm a.log", "echo four > a.log"});
   CHECK(Run(folder).read() == "two three four ");
+}
+
+TEST_CASE("a log that was begun, copied and rotated during a stop is read once") {
+  for (const std::string_view rotate : {"mv a.log a.log.1", "cp a.log a.log.1"}) {
+    for (const std::string_view compress : {"true", "gzip a.log.[23]", "gzip a.log.?"}) {
+      INFO(rotate, ", ", compress);
+      const TestFolder folder;
+      folder.write("one\n");
+      Run(folder).read();
+      run_steps(folder, {"mv a.log a.log.4", "seq 20000 > a.log", "cp a.log a.log.3",
+                         "seq 20001 21000 >> a.log", "cp a.log a.log.2", "seq 21001 22000 >> a.log",
+                         rotate, compress, "echo new > a.log"});
+      Run run(folder);
+      for (int i = 0; i < 3; ++i) run.read();
+      std::vector<std::string_view> lines = split(run.collector->lines, ' ');
+      std::erase(lines, "");
+      CHECK(lines.size() == 22001);
+      CHECK(std::set(lines.begin(), lines.end()).size() == 22001);
+    }
+  }
+}
+
+TEST_CASE("two long runs of a job during a stop are both read if only their middles differ") {
+  const TestFolder folder;
+  folder.write("one\n");
+  Run(folder).read();
+  run_steps(folder,
+            {"mv a.log a.log.3", "(seq 9000; echo pass; seq 9000) > a.log", "mv a.log a.log.2",
+             "(seq 9000; echo fail; seq 9000) > a.log", "mv a.log a.log.1", "echo new > a.log"});
+  Run run(folder);
+  for (int i = 0; i < 3; ++i) run.read();
+  for (const char* line : {"pass ", "fail ", "new "}) CHECK(run.collector->lines.contains(line));
 }
 
 TEST_CASE("a kill after the new content of a truncated file got its mark loses none of the old") {

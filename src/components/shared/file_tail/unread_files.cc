@@ -52,6 +52,24 @@ void insert_by_time(std::vector<Unread>& files, Unread added) {
   files.insert(place, std::move(added));
 }
 
+// One search may find an unread log and its copies. If they share more than a header can be, each
+// is read from where those before it end.
+void skip_overlaps(std::vector<Unread>& files) {
+  const FoundFile* longest = nullptr;
+  for (auto& [file, offset] : files) {
+    const int64_t size = file.text_size();
+    const int64_t end = longest != nullptr ? std::min(longest->text_size(), size) : 0;
+    // Runs of a job may differ only in the middle. An unpacked file has its text from `offset` on.
+    const int64_t compared = std::min(end, offset + (int64_t{1} << 20));
+    if (end >= header_bytes_max && end > offset &&
+        has_content_of(*longest, {.head = Head::of_file(file.bytes(), end),
+                                  .print = Print::of_file(file.bytes(), end)}) &&
+        common_end(longest->bytes(), file.bytes(), offset, compared) == compared)
+      offset = end;
+    if (offset < size) longest = &file;
+  }
+}
+
 }  // namespace
 
 Window window_after(const KnownFile& last, int64_t before_ns, Folder& folder) {
@@ -198,6 +216,7 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
     return is_left && !folder.is_cut_short() ? new_part(file) : std::nullopt;
   });
   std::ranges::move(plain, std::back_inserter(unread));
+  skip_overlaps(unread);
   return unread;
 }
 
