@@ -36,9 +36,12 @@ Result<> Log::write_record(const RecordHeader& header, std::span<const std::stri
   std::vector<std::string_view> all = {{bytes.data(), bytes.size()}};
   all.insert(all.end(), parts.begin(), parts.end());
   auto written = current_->write_at(segment.bytes, all);
-  if (written && is_synced_) written = current_->sync();
+  // The disk may have refused the record when it had to be synced. Its owner then still has it in a
+  // synced file, which goes after this write.
+  const bool needs_sync = is_synced_ || header.sequence < synced_end_;
+  if (written && needs_sync) written = current_->sync();
   // The name of a new segment is synced after its content, so that it never names an empty file.
-  if (written && is_synced_ && segment.bytes == segment_header_bytes)
+  if (written && needs_sync && segment.bytes == segment_header_bytes)
     written = options_.files->sync_folder(options_.folder);
   if (!written) {
     // A part of a record may be there. If it can't be removed, nothing may be written after it.
@@ -56,6 +59,7 @@ Result<> Log::write_record(const RecordHeader& header, std::span<const std::stri
 
 void Log::set_synced(bool is_synced) {
   const MutexLock lock(mutex_);
+  if (is_synced_ && !memory_.empty()) synced_end_ = next_sequence_;
   if (is_synced_.exchange(is_synced) || !is_synced || folder_problem_) return;
   remove_spare();
   if (const auto synced = sync_files(); !synced) note_write_failure(synced.error());
@@ -67,8 +71,11 @@ Result<> Log::sync() {
   write_borrowed();
   MutexLock lock(mutex_);
   const uint64_t first = slowest().sequence;
-  if (std::max(first, written_end()) < wanted_end)
+  if (std::max(first, written_end()) < wanted_end) {
+    // The refused records are synced as they are written, so all that they need is synced now.
+    if (!is_synced_ && synced_end_ < wanted_end && sync_files()) synced_end_ = wanted_end;
     return fail("the disk refuses records of " + options_.folder);
+  }
   if (is_synced_ || first == next_sequence_) return {};
   std::vector<std::string> paths = {path_of(end_file_name)};
   for (const auto& [key, reader] : readers_) paths.push_back(path_of(CursorFile::file_name(key)));
@@ -83,7 +90,7 @@ Result<> Log::sync() {
   auto synced = options_.files->sync_folder(options_.folder);
   if (!synced && synced.error().kind() != ErrorKind::not_found) return synced;
   lock.lock();
-  synced_end_ = end;
+  synced_end_ = std::max(synced_end_, end);
   return {};
 }
 

@@ -58,7 +58,9 @@ struct OpenBatch::Header {
   std::atomic<uint64_t> announced;
   std::atomic<uint64_t> state;
   RecordInfo infos[2];
-  uint64_t number;  // Older releases wrote 0 here.
+  // Older releases wrote 0 into the next two fields.
+  uint64_t number;
+  uint64_t is_never_synced;
 };
 
 std::string OpenBatch::file_name(size_t lane) {
@@ -138,6 +140,7 @@ void OpenBatch::start() {
   durable_ = mapped.has_value();
   std::memset(mapping_->bytes().data(), 0, header_bytes);
   header().magic = batch_magic;
+  header().is_never_synced = 1;
   committed_ = 0;
   info_ = {};
 }
@@ -172,7 +175,14 @@ uint64_t OpenBatch::announced() const {
 
 std::atomic<uint64_t>& OpenBatch::announcement() { return header().announced; }
 
-Result<> OpenBatch::sync() { return durable_ ? file_->sync() : fail("the batch has no file"); }
+Result<> OpenBatch::sync() {
+  header().is_never_synced = 0;
+  return durable_ ? file_->sync() : fail("the batch has no file");
+}
+
+bool OpenBatch::may_be_synced() const {
+  return reinterpret_cast<const Header*>(mapping_->bytes().data())->is_never_synced == 0;
+}
 
 bool OpenBatch::is_in(const Log& log) const { return announced() != 0 && log.has(announced()); }
 
@@ -246,8 +256,8 @@ BatchRecovery recover_open_batches(Log& log, FileSystem& files, const Logger& lo
     if (!OpenBatch::is_file_name(name)) continue;
     auto batch = std::make_unique<OpenBatch>(
         OpenBatch::Options{.path = log.folder() + "/" + name, .files = &files, .logger = logger});
-    // The batch may have been synced, so its file only goes when its record is just as safe.
-    if (batch->committed() > 0) log.set_synced(true);
+    // The file of a synced batch only goes when its record is just as safe.
+    if (batch->committed() > 0 && batch->may_be_synced()) log.set_synced(true);
     // All batches are checked before the first is sealed, because sealing moves the log's end.
     if (batch->committed() > 0 && batch->is_in(log)) batch->clear();
     const bool is_open = !name.starts_with(kept_prefix);

@@ -68,6 +68,8 @@ class OpenBatch {
   std::atomic<uint64_t>& announcement();
   // Returns when the batch, as it is now, survives a loss of power.
   Result<> sync();
+  // Tells whether this or an earlier process may have synced the batch's file.
+  bool may_be_synced() const;
   // Discards the committed data. Call clear() before the batch is used again.
   void forget();
   // Starts an empty batch with at least this capacity.

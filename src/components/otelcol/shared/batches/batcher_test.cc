@@ -58,6 +58,24 @@ TEST_CASE("a batch recovered on a full disk keeps its place through another loss
   CHECK(SyncedQueue(second.files.after_power_loss()).recovered == "ab");
 }
 
+TEST_CASE(
+    "a batch that was synced for a read position stays safe when a full disk has room again") {
+  SyncedQueue first({});
+  first.log->set_synced(false);
+  first.batcher.set_rules({.batch = {}, .safety = BatchFile::Safety::from_kill});
+  first.add_and_fill_disk("a");
+  first.batcher.sync();
+  REQUIRE(first.log->sync());
+  first.batcher.close_all();
+  REQUIRE(first.log->bytes_in_memory() > 0);
+  first.files.bytes_max = UINT64_MAX;
+  first.log->tidy();
+  first.batcher.add({"", "b"}, 1, nullptr, Batcher::Waits::until_safe);
+  first.batcher.sync();  // The file that had the first batch now has the second one.
+  SyncedQueue second(first.files.after_power_loss());
+  CHECK(second.log->reader_stats("r").records_pending == 2);
+}
+
 TEST_CASE("an open batch that can't be synced fails the sync of its log") {
   queue::MemoryFileSystem files;
   const auto log = queue::Log::open({.folder = "q", .files = &files}).value();
