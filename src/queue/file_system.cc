@@ -97,7 +97,10 @@ class RealFile final : public File {
 
   Result<std::unique_ptr<Mapping>> map(uint64_t size) override {
     TRY(truncate(size));
-    if (const int code = posix_fallocate(descriptor_, 0, static_cast<off_t>(size)); code != 0) {
+    const int code = posix_fallocate(descriptor_, 0, static_cast<off_t>(size));
+    // A full disk may also refuse to reserve the blocks that a file already has.
+    if (struct stat info; code != 0 && (fstat(descriptor_, &info) != 0 ||
+                                        static_cast<uint64_t>(info.st_blocks) * 512 < size)) {
       errno = code;
       return fail_errno("reserving room for", path_);
     }
