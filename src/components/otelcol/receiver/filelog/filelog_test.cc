@@ -1,5 +1,8 @@
+#include <thread>
+
 #include <fmt/format.h>
 
+#include "base/linux/file_info.h"
 #include "base/memory/memory_budget.h"
 #include "base/testing/large_test.h"
 #include "components/otelcol/receiver/filelog/file_search.h"
@@ -79,6 +82,9 @@ TEST_CASE("logs with the same long banner are two files, and a copy is none") {
   folder.write("a.log", banner + "one\nmore\n");
   folder.write("b.log", banner + "two\n");
   folder.write("copy.log", banner + "one\n");
+  // However long the machine has paused, the copy must not look like a later run of a job.
+  std::filesystem::last_write_time(folder.path + "/copy.log",
+                                   std::filesystem::last_write_time(folder.path + "/a.log"));
   otelcol::receiver_filelog::Arguments arguments;
   arguments.include = {folder.path + "/*.log"};
   const auto search = otelcol::receiver_filelog::FileSearch::create(arguments).value();
@@ -350,6 +356,9 @@ TEST_CASE("what is written to new files between two runs is read whole") {
   };
   const std::string first = read_until("during it", [&] { folder.write("a.log", "during it\n"); });
   CHECK_FALSE(first.contains("before"));
+  // The clock of files lags behind the one that has dated the first run.
+  const int64_t stopped_ns = std::chrono::system_clock::now().time_since_epoch() / 1ns;
+  while (file_time_now() <= stopped_ns) std::this_thread::yield();
   folder.write("b.log", "between them\n");
   // Grafana Alloy has a file of this name, and earlier releases had their folder there.
   const std::filesystem::path own = *std::filesystem::directory_iterator(storage.path);

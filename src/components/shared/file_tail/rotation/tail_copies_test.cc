@@ -246,6 +246,7 @@ TEST_CASE("a file that is written over in place is read when that is done") {
   Run run(folder);
   CHECK(run.read() == "one two three four ");
   ReadBuffers buffers;
+  folder.let_time_pass();  // Only the file's time shows the change.
   std::fstream writer(folder.log, std::ios::in | std::ios::out);
   writer << "new\nlines\n" << std::flush;
   run.tail->work(buffers);
@@ -408,6 +409,7 @@ TEST_CASE("a copy is read if what it was made of is truncated again before that 
   fs::copy_file(folder.log, folder.log + ".2");
   folder.let_time_pass(folder.log + ".2");
   folder.write("late\n");
+  folder.let_time_pass();  // The truncation gets a time of its own.
   int rounds = 0;
   run.environment.is_stopped = [&] {  // It runs between the search for copies and the read.
     if (rounds++ == 0) folder.write("", std::ios::trunc);
