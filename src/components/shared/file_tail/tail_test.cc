@@ -132,15 +132,18 @@ TEST_CASE("archives without an ending are unpacked") {
 }
 
 TEST_CASE("a log that was begun, copied and rotated during a stop is read once") {
-  for (const std::string_view rotate : {"mv a.log a.log.1", "cp a.log a.log.1"}) {
+  for (const auto& [first, rotate] : {std::pair("mv a.log a.log.4", "mv a.log a.log.1"),
+                                      {"mv a.log a.log.4", "cp a.log a.log.1"},
+                                      {"cp a.log a.log.4", "mv a.log a.log.1"}}) {
     for (const std::string_view compress : {"true", "gzip a.log.[23]", "gzip a.log.?"}) {
-      INFO(rotate, ", ", compress);
+      const std::string story = fmt::format("{}, {}, {}", first, rotate, compress);
+      CAPTURE(story);
       const TestFolder folder;
       folder.write("one\n");
       Run(folder).read();
-      run_steps(folder, {"mv a.log a.log.4", "seq 20000 > a.log", "cp a.log a.log.3",
-                         "seq 20001 21000 >> a.log", "cp a.log a.log.2", "seq 21001 22000 >> a.log",
-                         rotate, compress, "echo new > a.log"});
+      run_steps(folder, {first, "seq 20000 > a.log", "cp a.log a.log.3", "seq 20001 21000 >> a.log",
+                         "cp a.log a.log.2", "seq 21001 22000 >> a.log", rotate, compress,
+                         "echo new > a.log"});
       Run run(folder);
       for (int i = 0; i < 3; ++i) run.read();
       std::vector<std::string_view> lines = split(run.collector->lines, ' ');

@@ -52,6 +52,12 @@ void insert_by_time(std::vector<Unread>& files, Unread added) {
   files.insert(place, std::move(added));
 }
 
+bool is_long_part_of_any(const FoundFile& file, std::span<const FoundFile> others) {
+  return std::ranges::any_of(others, [&](const FoundFile& other) {
+    return file.text_size() >= header_bytes_max && is_beginning_of(file, other.bytes());
+  });
+}
+
 // One search may find an unread log and its copies. If they share more than a header can be, each
 // is read from where those before it end.
 void skip_overlaps(std::vector<Unread>& files) {
@@ -166,7 +172,7 @@ std::vector<Unread> find_all_unread(const ReadHistory& history, const Window& wi
               !(info.modified_ns >= history.new_from_ns && is_written_again(file, other)));
     };
     if ((at_path != nullptr && has_it(*at_path)) || std::ranges::any_of(taken, has_it) ||
-        std::ranges::any_of(plain, has_it, &Unread::file))
+        std::ranges::any_of(plain, has_it, &Unread::file) || is_long_part_of_any(file, taken))
       return std::nullopt;
     const int64_t known = known_part(history, file);
     return known < file.text_size() ? std::optional(known) : std::nullopt;
