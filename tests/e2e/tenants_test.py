@@ -162,6 +162,14 @@ class Tenants(StoreStory):
         path.write_text("a")
         self.check_arrivals({"site/a": client.acknowledged})
 
+    def test_a_backlog_is_sent_with_a_login_whose_file_comes_late(self):
+        client, path = Client("points"), self.folder / "login"
+        self.start(self.with_tenant_from(path, client).replace("X-Scope-OrgID", "Authorization"))
+        client.send(3)
+        path.with_suffix(".new").write_text("Basic dXNlcjpzZWNyZXQ=")
+        path.with_suffix(".new").rename(path)
+        self.check_arrivals({"site": client.acknowledged})
+
     def test_what_is_taken_while_the_file_is_empty_goes_to_its_first_tenant(self):
         client, path = Client("points"), self.folder / "tenant"
         path.touch()
