@@ -216,6 +216,13 @@ void LogSink::emit(LogLevel level, WallTime time, std::string_view line) {
 void LogSink::write(LogLevel level, std::string_view message,
                     std::span<const std::pair<std::string, std::string>> context,
                     std::span<const LogField> fields) {
+  // A flood of bad input repeats a warning millions of times, so a skipped one must cost little.
+  auto turn = RepeatLimit::Turn::say;
+  if (level >= LogLevel::warn) {
+    const MutexLock lock(mutex_);
+    if (configured_) turn = repeats_.take(kind_of(message, context), clock_.steady());
+  }
+  if (turn == RepeatLimit::Turn::skip) return;
   auto record = std::make_shared<Pending>(level, clock_.wall(), abridged(message, text_bytes_max));
   for (const auto& [key, value] : context) record->fields.emplace_back(key, shown_text(key, value));
   for (const auto& field : fields)
@@ -234,9 +241,6 @@ void LogSink::write(LogLevel level, std::string_view message,
     if (pending_.size() < pending_max) pending_.push_back(std::move(record));
     return;
   }
-  auto turn = RepeatLimit::Turn::say;
-  if (level >= LogLevel::warn) turn = repeats_.take(kind_of(message, context), clock_.steady());
-  if (turn == RepeatLimit::Turn::skip) return;
   emit(*record);
   if (turn == RepeatLimit::Turn::say) return;
   record->message = "what was logged last came 1000 times in a minute; the rest of it is left out";
