@@ -2,6 +2,7 @@
 #include <set>
 #include <unordered_map>
 
+#include "base/text.h"
 #include "component/role.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
@@ -175,17 +176,20 @@ std::optional<ComponentValues> Module::values_of(std::string_view local_id) cons
   return component->values();
 }
 
+// The id is followed part by part, since callers look up each of thousands of modules.
 std::shared_ptr<const Module> Module::find(std::string_view module_id) const {
   if (module_id == options_.id) return shared_from_this();
+  const std::string inside = options_.id.empty() ? "" : options_.id + "/";
   const auto present = structure();
-  if (present == nullptr) return nullptr;
-  for (const auto& member : present->members) {
-    for (const auto& module : member.node->modules()) {
-      if (module_id == module->id()) return module;
-      if (module_id.starts_with(module->id()) && module_id[module->id().size()] == '/')
-        if (auto found = module->find(module_id)) return found;
-    }
-  }
+  if (present == nullptr || !module_id.starts_with(inside)) return nullptr;
+  const std::vector<std::string_view> parts = split(module_id.substr(inside.size()), '/');
+  const auto found = present->by_id.find(parts.front());
+  if (found == present->by_id.end()) return nullptr;
+  const Node& node = *present->members[found->second].node;
+  if (const auto item = parts.size() > 1 ? node.item_named(parts[1]) : nullptr)
+    return item->find(module_id);
+  for (const auto& module : node.modules())
+    if (auto within = module->find(module_id)) return within;
   return nullptr;
 }
 

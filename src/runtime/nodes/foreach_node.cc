@@ -341,4 +341,10 @@ std::vector<std::shared_ptr<Module>> ForeachNode::modules() const {
   return list;
 }
 
+std::shared_ptr<Module> ForeachNode::item_named(std::string_view name) const {
+  const MutexLock lock(mutex_);
+  const auto found = children_.find(name);
+  return found != children_.end() ? found->second : nullptr;
+}
+
 }  // namespace alloy::runtime

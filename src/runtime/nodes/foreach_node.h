@@ -43,6 +43,7 @@ class ForeachNode final : public Node {
   void ended(std::string_view error, WallTime now) override { health_.ended(error, now); }
   void describe(ComponentInfo& info, syntax::Body written) const override;
   std::vector<std::shared_ptr<Module>> modules() const override;
+  std::shared_ptr<Module> item_named(std::string_view name) const override;
 
  private:
   using Modules = std::map<std::string, std::shared_ptr<Module>, std::less<>>;

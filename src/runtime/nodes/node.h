@@ -197,6 +197,8 @@ class Node : public std::enable_shared_from_this<Node> {
   virtual std::shared_ptr<ImportSlot> import_slot() const { return nullptr; }
   // Returns the modules that the node contains.
   virtual std::vector<std::shared_ptr<Module>> modules() const { return {}; }
+  // Returns the module of a foreach item; null for all other names and nodes.
+  virtual std::shared_ptr<Module> item_named(std::string_view) const { return nullptr; }
 
   NodeSchedule schedule;
   Current<NodeFailure> failure;  // The last evaluation's error; null if it succeeded.
