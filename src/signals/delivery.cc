@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/contains.h"
+#include "base/formats/url_credentials.h"
 #include "base/memory/memory_claim.h"
 
 namespace alloy {
@@ -52,10 +53,11 @@ Delivery::~Delivery() {
 
 void Delivery::fail(Refusal refusal) {
   const MutexLock lock(mutex_);
-  if (!refusal_ || (refusal_->is_permanent && !refusal.is_permanent)) {
-    refusal_ = std::move(refusal);
-  }
   failed_.store(true, std::memory_order_relaxed);
+  if (refusal_ && (!refusal_->is_permanent || refusal.is_permanent)) return;
+  refusal_ = std::move(refusal);
+  // Sources repeat the message to their clients, who must not learn the keys in a backend's URL.
+  refusal_->message = hide_url_secrets(std::move(refusal_->message));
 }
 
 void Delivery::note_queue(std::shared_ptr<const std::atomic<bool>> is_stalled) {

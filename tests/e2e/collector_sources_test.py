@@ -61,6 +61,32 @@ class Sources(CollectorStory):
         eventually(lambda: "\nTrace ID" in self.collector.log())
         self.assertIn(f"\n     -> k: Str({key})", self.collector.log())
 
+    def refusal_of_logs(self):
+        def refusal():
+            try:
+                self.post("logs", LOGS)
+            except urllib.error.HTTPError as error:
+                with error:
+                    return error.read().decode()
+        return eventually(refusal)
+
+    def test_a_sender_learns_no_key_from_the_url_of_a_failing_backend(self):
+        key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
+        url = f"{self.serve(lambda: None)}/{key}?code=written-PRIVATE"
+        direct = {"sending_queue": {"enabled": False}, "retry_on_failure": {"enabled": False}}
+        self.run_collector(config("otlphttp", {"logs_endpoint": url, **direct}), NO_METRICS)
+        self.assertIn(f"/{key}?code=xxxxx", self.refusal_of_logs())
+
+    def test_a_sender_learns_no_reference_from_a_failing_statement(self):
+        key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
+        text = json.loads(config("nop", {}).replace('"attributes"', '"transform"'))
+        text["processors"]["transform"] = {
+            "error_mode": "propagate", "log_statements": [f'set(log.body, Duration(Concat([log.body, " {key}"], "")))']}
+        self.run_collector(json.dumps(text), NO_METRICS)
+        refusal = self.refusal_of_logs()
+        self.assertIn(key, refusal)
+        self.assertNotIn("PRIVATE", refusal)
+
     def test_a_refused_backlog_shows_no_former_value_of_a_reference(self):
         key = f"${{file:{self.write('key', 'hunter2-PRIVATE')}}}"
         status, ui = 503, free_port()

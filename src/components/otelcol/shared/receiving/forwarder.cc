@@ -125,6 +125,8 @@ Task<std::optional<Refusal>> Forwarder::take_batch(otlp::Batch batch, std::strin
       co_await (kept != nullptr ? deliver(outputs_, std::move(batch), std::move(stop), kept, admit)
                                 : deliver_request(std::move(batch), std::move(stop), admit));
   (refusal ? counted.refused : counted.accepted)->add(items);
+  // Clients are told the message, which may quote a URL or statement with the values of references.
+  if (refusal && stored_ != nullptr) refusal->message = stored_->masked(refusal->message);
   co_return refusal;
 }
 
