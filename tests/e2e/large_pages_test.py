@@ -53,6 +53,15 @@ class LargePages(Story):
         # On a busy machine, the limit of time comes first.
         self.assertRegex(self.ask_at_once("/graphql?query=" + query)[0][1], "memory limit|more than 10 seconds")
 
+    def test_pages_are_not_made_for_a_crowd_that_has_left(self):
+        self.start('discovery.relabel "r" {\ntargets = [%s]\n}' % "".join(f'{{a = "{i:200}"}},\n' for i in range(30_000)), limit="off")
+        address = urllib.parse.urlsplit(self.alloy.url("/"))
+        clients = [self.enter(socket.create_connection((address.hostname, address.port), timeout=300)) for _ in range(100)]
+        for client in clients:
+            client.sendall(b"GET /api/v1/configuration HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            client.shutdown(socket.SHUT_WR)  # To the server, this looks like leaving.
+        self.assertIn(b"HTTP/1.1 503", {client.recv(12) for client in clients})
+
     def fetch_target_with(self, series):
         target = self.enter(Page("".join(f'm{{n="{i}"}} 1\n' for i in range(series)), "text/plain; version=0.0.4"))
         self.start(f'prometheus.scrape "s" {{\ntargets = [{{__address__ = "{target.address}"}}]\nforward_to = []\nscrape_interval = "1000h"\n}}',

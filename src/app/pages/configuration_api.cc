@@ -132,8 +132,10 @@ net::ServerResponse ConfigurationApi::show() const {
 void ConfigurationApi::add_routes(HttpRouter& router, const std::string& api,
                                   runtime::ValidateOptions validation,
                                   const pages::ClientEvaluations& evaluations) {
-  router.add(api + "configuration", [this](net::ServerRequest) { return pages::ready(show()); },
-             {"GET", "HEAD"});
+  router.add(
+      api + "configuration",
+      evaluations.page([this](const net::ServerRequest&, const StopToken&) { return show(); }),
+      {"GET", "HEAD"});
   validation.hides_machine = true;
   // The check reads or fetches nothing that the submitted text names.
   const auto check = [validation](pages::ClientEvaluations::Text text, EvaluationBudget& budget) {

@@ -147,7 +147,7 @@ struct HttpService::State {
   void add_routes();
   void add_ui_routes(const std::string& base);
   void add_way_to_pages(const std::string& base);
-  void add_pages_api(const std::string& api);
+  void add_pages_api(const std::string& api, const pages::ClientEvaluations& clients);
   void add_graphql(const std::string& base);
   Task<ServerResponse> reload();
   Task<ServerResponse> serve(ServerRequest request) const;
@@ -235,17 +235,19 @@ void HttpService::State::add_routes() {
 }
 
 void HttpService::State::add_ui_routes(const std::string& base) {
+  const pages::ClientEvaluations clients{options.executor.blocking(), options.clock,
+                                         closing.get_token()};
   WebApi{.components = [this] { return directory.load(); },
          .remote_components = [this] { return remote_directory.load(); },
          .peers = options.peers,
          .memory = options.memory}
-      .add_routes(router, base);
+      .add_routes(router, base, clients);
   LiveStreams{.debugging = options.live_debugging,
               .components = [this] { return directory.load(); },
               .remote_components = [this] { return remote_directory.load(); },
               .closing = closing.get_token()}
       .add_routes(router, base + "/api/v0/web/");
-  add_pages_api(base + "/api/v1/");
+  add_pages_api(base + "/api/v1/", clients);
   if (options.graphql.is_enabled) add_graphql(base);
   router.set_links(Links::welcome);
   pages::add_page_routes(router, base, options.page_files);
@@ -278,9 +280,8 @@ void HttpService::State::add_graphql(const std::string& base) {
       .add_routes(router, base, options.graphql.has_playground);
 }
 
-void HttpService::State::add_pages_api(const std::string& api) {
-  const pages::ClientEvaluations clients{options.executor.blocking(), options.clock,
-                                         closing.get_token()};
+void HttpService::State::add_pages_api(const std::string& api,
+                                       const pages::ClientEvaluations& clients) {
   const auto directory_of = [this](std::string_view id) {
     return id.starts_with("remotecfg/") ? remote_directory.load() : directory.load();
   };

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "services/http/component_json.h"
 #include "services/http/served_page.h"
+#include "services/pages/client_evaluations.h"
 
 namespace alloy {
 namespace {
@@ -46,30 +47,39 @@ ServerResponse detail(const ComponentDirectory* directory, std::string_view glob
 using Directory = std::function<const ComponentDirectory*()>;
 
 // Error responses get the Vary header for caches too.
-Task<ServerResponse> answer(ServerResponse response) {
+ServerResponse with_vary(ServerResponse response) {
   response.headers.set("Vary", "Accept-Encoding");
-  co_return response;
+  return response;
 }
 
 // The endpoints about one controller's components, at `base` + "components" and so on.
 // Ids of components in no module may come without `prefix`.
-void add_controller_routes(HttpRouter& router, const std::string& base, Directory directory,
-                           MemoryBudget* memory, const std::string& prefix = "") {
-  router.add(base + "components", [=](ServerRequest) { return answer(list(directory(), "")); });
+void add_controller_routes(HttpRouter& router, const pages::ClientEvaluations& clients,
+                           const std::string& base, Directory directory, MemoryBudget* memory,
+                           const std::string& prefix = "") {
+  const auto page = [&](std::function<ServerResponse(const std::string& path)> answer) {
+    return clients.page(
+        [answer = std::move(answer)](const ServerRequest& request, const StopToken&) {
+          return with_vary(answer(request.path));
+        });
+  };
+  router.add(base + "components", page([=](const std::string&) { return list(directory(), ""); }));
   const std::string one = base + "components/";
-  router.add_prefix(one, [=](ServerRequest request) {
-    std::string id = request.path.substr(one.size());
+  const auto show_one = [=](const std::string& path) {
+    std::string id = path.substr(one.size());
     if (id.find('/') == std::string::npos) id.insert(0, prefix);
-    return answer(detail(directory(), id, memory));
-  });
+    return detail(directory(), id, memory);
+  };
+  router.add_prefix(one, page(show_one));
   const std::string modules = base + "modules/";
-  router.add_prefix(modules, [=](ServerRequest request) {
+  const auto show_module = [=](const std::string& path) {
     constexpr std::string_view end = "/components";
-    std::string_view id = std::string_view(request.path).substr(modules.size());
-    if (!id.ends_with(end)) return answer(page_not_found());
+    std::string_view id = std::string_view(path).substr(modules.size());
+    if (!id.ends_with(end)) return page_not_found();
     id.remove_suffix(end.size());
-    return answer(id.empty() ? page_not_found() : list(directory(), id));
-  });
+    return id.empty() ? page_not_found() : list(directory(), id);
+  };
+  router.add_prefix(modules, page(show_module));
 }
 
 }  // namespace
@@ -98,12 +108,15 @@ std::string components_json(const ComponentDirectory* directory) {
   return out;
 }
 
-void WebApi::add_routes(HttpRouter& router, const std::string& base) const {
+void WebApi::add_routes(HttpRouter& router, const std::string& base,
+                        const pages::ClientEvaluations& clients) const {
   const std::string api = base + "/api/v0/web/";
-  add_controller_routes(router, api, components, memory);
-  add_controller_routes(router, api + "remotecfg/", remote_components, memory, "remotecfg/");
-  router.add(api + "peers",
-             [peers = peers](ServerRequest) { return answer(json_response(peers_json(peers()))); });
+  add_controller_routes(router, clients, api, components, memory);
+  add_controller_routes(router, clients, api + "remotecfg/", remote_components, memory,
+                        "remotecfg/");
+  router.add(api + "peers", [peers = peers](ServerRequest) {
+    return ready(with_vary(json_response(peers_json(peers()))));
+  });
 }
 
 }  // namespace alloy

@@ -9,6 +9,10 @@
 #include "component/directory.h"
 #include "services/http/http_router.h"
 
+namespace alloy::pages {
+struct ClientEvaluations;
+}
+
 namespace alloy {
 
 // A member of the cluster. Without clustering, this process is the only one.
@@ -36,7 +40,8 @@ struct WebApi {
   MemoryBudget* memory = nullptr;
 
   // Adds the endpoints below `base` ("/ui", "" for the root).
-  void add_routes(HttpRouter& router, const std::string& base) const;
+  void add_routes(HttpRouter& router, const std::string& base,
+                  const pages::ClientEvaluations& clients) const;
 };
 
 }  // namespace alloy
