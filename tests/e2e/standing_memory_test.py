@@ -5,8 +5,11 @@ import re
 import socket
 import tempfile
 import threading
+import time
 import unittest
+import urllib.error
 
+import write_requests
 from entrance_test import post, together
 from http_targets import Quiet, Server
 from log_sink import LogSink
@@ -65,6 +68,17 @@ otelcol.receiver.prometheus "r" {
 }
 otelcol.exporter.nop "n" { }
 """
+MERGED = PUSHED.split("otelcol.receiver")[0] + """prometheus.aggregate.a.receiver]
+}
+prometheus.aggregate "a" {
+  interval   = "2s"
+  forward_to = []
+  rule {
+    match = "h"
+    by    = ["service"]
+  }
+}
+"""
 SPLIT = """
 otelcol.receiver.otlp "r" {
   http { endpoint = "127.0.0.1:%d" }
@@ -100,6 +114,29 @@ class StandingMemory(Story):
         # The limit is nine tenths of what a control group would allow.
         self.assertLess(peak_bytes(alloy.child.pid), LIMIT / 0.9)
         self.assertEqual(alloy.stop(), 0)
+
+    def test_aggregated_histograms_stop_growing_at_the_limit(self):
+        port = free_port()
+        alloy = self.start(MERGED % port)
+        eventually(lambda: is_listening("tcp", port))
+
+        def push(series):
+            try:
+                return write_requests.write(f"http://127.0.0.1:{port}/api/v1/metrics/write", series) is None
+            except urllib.error.HTTPError as refusal:
+                refusal.close()
+                return False
+
+        # The last histograms would take 240 MB.
+        for buckets in (2, 250, 500):
+            for first in range(0, 30_000, 500):
+                sample = (int(time.time() * 1000), [1] * buckets)
+                series = [({"__name__": "h", "service": str(i % 50), "pod": str(i)}, [sample]) for i in range(first, first + 500)]
+                eventually(lambda series=series: push(series), what="the push to be taken")
+        self.assertEqual(alloy.metric_sum("alloy_prometheus_aggregate_input_series"), 30_000)
+        self.assertGreater(alloy.metric_sum("alloy_prometheus_aggregate_dropped_samples_total"), 0)
+        # Closing the intervals still takes more than the table leaves free.
+        self.assertLess(peak_bytes(alloy.child.pid), 1.5 * LIMIT)
 
     def test_a_list_that_relabelling_multiplies_is_refused(self):
         group = {"targets": [f"h{i}:80" for i in range(100_000)], "labels": {f"__meta_tag_l{i}": f"value-{i}" for i in range(20)}}

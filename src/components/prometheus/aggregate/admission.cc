@@ -15,6 +15,16 @@ size_t Aggregator::room() {
   return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
 }
 
+// A native histogram gains buckets long after its series was admitted. A lower resolution would be
+// no way out, because the next sample of the finer one would then count as a reset.
+bool Aggregator::admits_buckets(InputNumber input, const Buckets& histogram) {
+  if (has_room_ || memory_ == nullptr) return true;
+  const Buckets* const kept = table_.histogram_of(input);
+  if (kept != nullptr && histogram.size() <= kept->size()) return true;
+  // New series are admitted until memory is short, so known ones may go a little further.
+  return !memory_->is_at_least(MemoryLevel::full) && can_close(memory_->limit() / 16);
+}
+
 // The last histograms that are admitted may exceed the series limit, so that they stay whole.
 bool Aggregator::admits_input(uint64_t gathering_id) {
   constexpr size_t surplus_inputs_max = 100'000;

@@ -409,6 +409,7 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
 Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets* histogram,
                                Replica replica) {
   if (sample.time_ms > now_ms_ + future_max_ms) return Counted::invalid;
+  if (histogram != nullptr && !admits_buckets(input, *histogram)) return Counted::refused;
   if (std::isnan(sample.value)) has_ended_inputs_ = true;
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);
   if (!contested_.empty() && !std::isnan(sample.value) && table_.group_of(input).is_unchanged())
@@ -419,6 +420,7 @@ Counted Aggregator::count_here(InputNumber input, Reading sample, const Buckets*
 void Aggregator::note(Counted counted, size_t samples) {
   if (counted == Counted::duplicate) duplicates_.add(static_cast<double>(samples));
   if (counted == Counted::late) late_.add(static_cast<double>(samples));
+  if (counted == Counted::refused) refuse(samples);
   if (counted == Counted::invalid) invalid_.add(static_cast<double>(samples));
 }
 

@@ -272,6 +272,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     return memory_->room() > closing_bytes() - std::min(closing_bytes(), freed_bytes);
   }
   bool admits_outputs(const Rule& rule) REQUIRES(mutex_);
+  bool admits_buckets(InputNumber input, const Buckets& histogram) REQUIRES(mutex_);
   bool admits_input(uint64_t gathering_id = 0) REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
   bool leads_to(const Series& series, InputNumber input) REQUIRES(mutex_);
@@ -301,7 +302,7 @@ class Aggregator final : public outgoing::SamplesRelay {
     count_or_keep(input, {.time_ms = time_ms, .value = stale_marker(), .is_start = true}, nullptr);
   }
   void count_record(const Record& record) REQUIRES(mutex_);
-  void note(Counted counted, size_t samples = 1);
+  void note(Counted counted, size_t samples = 1) REQUIRES(mutex_);
   void refuse(size_t samples) REQUIRES(mutex_);
 
   Closed close_with(Closings closings) REQUIRES(mutex_);

@@ -121,7 +121,7 @@ struct OwnPoint {
   Gap gap = Gap::empty;
 };
 
-enum class Counted : uint8_t { yes, late, invalid, duplicate };
+enum class Counted : uint8_t { yes, late, invalid, duplicate, refused };
 
 struct Progress {
   // Describes the time between two samples of a counter.
