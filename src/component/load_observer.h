@@ -15,6 +15,8 @@ class LoadObserver {
   virtual void begin_load() = 0;
   // The load changes or removes a source, so a pipeline may get another customer's data.
   virtual void note_changing_sources() = 0;
+  // The load is that of a whole configuration, not only of a module in it.
+  virtual void note_new_configuration() = 0;
   // All components are updated, and the removed ones have stopped.
   virtual void end_load() = 0;
   // Tells whether the component stores data under a tenant or account that its outputs no longer

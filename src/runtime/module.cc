@@ -41,9 +41,10 @@ ObservedLoad observe_load(const Services& services) {
   return ObservedLoad(services);
 }
 
-void announce_order(const Services& services, const UpdateOrder& order) {
-  auto* const observer = services.find<LoadObserver>();
+void announce_order(const Environment& environment, std::string_view id, const UpdateOrder& order) {
+  auto* const observer = environment.options.services.find<LoadObserver>();
   if (observer != nullptr && order.changes_sources) observer->note_changing_sources();
+  if (observer != nullptr && id == environment.options.id) observer->note_new_configuration();
 }
 
 // A module that loads by itself, as for a discovered target, also reads one generation of files.
@@ -158,7 +159,7 @@ Task<std::expected<void, ModuleFailure>> Module::load(ModuleContent content) {
   forget_shut_nodes(*next);
 
   const ObservedLoad observed = observe_load(environment_.options.services);
-  announce_order(environment_.options.services, order);
+  announce_order(environment_, options_.id, order);
   if (previous != nullptr)
     for (const Member& member : previous->members)
       if (next->find(*member.node) == nullptr) announce_removal(*member.node);
@@ -447,7 +448,7 @@ Task<> Module::evaluate_all_again(std::shared_ptr<Module> self, TextOffers texts
     self->accept_prepared_texts(*present);
   }
   UpdateOrder order = self->order_change(present.get(), *present);
-  announce_order(self->environment_.options.services, order);
+  announce_order(self->environment_, self->options_.id, order);
   if (!texts.empty()) order.left_out = find_unreached(*present, order.changes);
   co_await self->evaluate_all(present, std::move(order), Occasion::change, &may_pass);
   if (!texts.empty()) {

@@ -7,9 +7,10 @@ from backlogs_test import BATCH, ITEMS, LOKI, SAMPLER
 from http_targets import Quiet, Server, Sink
 from peers import Alloy, Story, eventually
 from simulated_graph import block, output
-from stores import EXPORTER, FLAGS, Client, StoreStory, endpoint, exporter, processor
+from stores import EXPORTER, FLAGS, Client, Store, StoreStory, all_stores, endpoint, exporter, processor
 
 BEFORE, AFTER = "ab", "nab"
+TEAMS = {"a": "red", "b": "blue", "n": "green"}
 
 
 def numbered(pipeline, sites, order=1):
@@ -106,6 +107,65 @@ class ShiftedLabels(StoreStory):
         eventually(lambda: {"shared/a2", "shared/b2"} <= {site for site, _ in self.backend.failures})
         self.reload(numbered(pipeline, AFTER))
         self.check_arrivals({f"shared/{site}2": self.clients[site].acknowledged for site in BEFORE})
+
+
+class ShiftedLabelsAndRenewedTokens(StoreStory):
+    """Each component that stores has a pipeline for each customer. All send to one address, with a token that each
+    version of the configuration renews. So only the sources tell whose a backlog is."""
+
+    def setUp(self):
+        super().setUp()
+        self.stores = {site: all_stores() for site in AFTER}
+
+    def pipeline(self, store: Store, label, token):
+        text = store.text(label, self.backend.url(store.name))
+        header = f'headers = {{"X-Customer-Token" = "{token}"}}\n'
+        return re.sub(r"port_\d+", f"{store.name}_{label}", re.sub(r"(?m)^ *(client|endpoint) {\n", rf"\g<0>{header}", text))
+
+    def config(self, sites, version):
+        return numbered(lambda label, site: "".join(self.pipeline(store, label, f"{site}{version}") for store in self.stores[site]), sites)
+
+    def shift(self, change, before, after):
+        self.alloy = self.enter(Alloy(self.folder, self.config(before, 1), FLAGS))
+        for number, site in enumerate(before):
+            for store in self.stores[site]:
+                if store.kind == "pyroscope.write":
+                    store.client.leave(lambda folder=store.id(f"p{number}"): folder in self.listed(), TEAMS[site])
+                else:
+                    store.client.send(ITEMS, TEAMS[site])
+        change(self.config(after, 2))
+        return {f"{store.name}/{site}1": list(store.client.acknowledged) for site in before for store in self.stores[site]}
+
+    def check_backlogs_wait(self, change, before, after):
+        """The new tokens only get new items, and the backlogs leave when their tokens are back."""
+        expected = self.shift(change, before, after)
+        self.backend.status = 200
+        for site in after:
+            for store in self.stores[site]:
+                store.client.send(1, TEAMS[site])
+                items = expected[f"{store.name}/{site}2"] = store.client.acknowledged[-1:]
+                eventually(lambda name=f"{store.name}/{site}2", items=items: items[0] in self.backend.taken[name])
+        self.restart(self.config(before, 1))
+        self.check_arrivals(expected, unordered=[name for name in expected if "tail_sampling" in name])
+
+    def test_a_reload_puts_a_customer_in_front(self):
+        self.check_backlogs_wait(self.reload, BEFORE, AFTER)
+
+    def test_a_restart_puts_a_customer_in_front(self):
+        self.check_backlogs_wait(self.restart, BEFORE, AFTER)
+
+    def test_a_reload_removes_the_first_customer(self):
+        self.check_backlogs_wait(self.reload, AFTER, BEFORE)
+
+    def test_a_restart_removes_the_first_customer(self):
+        self.check_backlogs_wait(self.restart, AFTER, BEFORE)
+
+    def test_a_reload_swaps_two_customers(self):
+        self.check_backlogs_wait(self.reload, "ab", "ba")
+
+    def test_backlogs_follow_their_tokens_when_a_customer_is_added_at_the_end(self):
+        expected = {name[:-1] + "2": items for name, items in self.shift(self.reload, "ab", "abn").items()}
+        self.check_arrivals(expected, unordered=[name for name in expected if "tail_sampling" in name])
 
 
 class ShiftedTotals(Story):

@@ -86,9 +86,9 @@ class Client:
         """Tells whether the next item was acknowledged. If not, it is still the next one."""
         return self.post(*self.next_request(team))
 
-    def leave(self, is_stored):
+    def leave(self, is_stored, team="red"):
         """Sends an item, and takes is_stored() for the answer. During an outage, that to a profile takes 15 s."""
-        items, *request = self.next_request()
+        items, *request = self.next_request(team)
         self.acknowledged += items
         with self.connect() as connection:
             connection.request("POST", *request)

@@ -85,6 +85,10 @@ Program::Program(const RunOptions& options, std::string config_path, Console& co
       });
 }
 
+std::map<std::string, uint64_t> Program::find_feeds() const {
+  return WayGraph(cost_meter_.components()).feeds();
+}
+
 runtime::ControllerOptions Program::controller_options() {
   auto services = blocks_.all();
   services.push_back(remotecfg_.get());

@@ -61,6 +61,7 @@ class Program {
   Result<int> run();
 
  private:
+  std::map<std::string, uint64_t> find_feeds() const;
   runtime::ControllerOptions controller_options();
   runtime::ControllerOptions remote_controller_options();
   HttpService make_http_service();
@@ -100,7 +101,8 @@ class Program {
   outgoing::StoredData stored_data_{{.path = options_.storage_path,
                                      .is_synced = options_.storage_is_synced,
                                      .sends_by_command = one_shot_run_ != nullptr,
-                                     .mask = masking_lines(references_)},
+                                     .mask = masking_lines(references_),
+                                     .find_feeds = [this] { return find_feeds(); }},
                                     real_clock()};
   file_tail::FileTable file_table_{options_.storage_path, &stored_data_};
   ScrapeThread scrape_thread_{executor_};

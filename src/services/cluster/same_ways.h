@@ -1,18 +1,13 @@
 // Lets a node ask another whether data takes the same ways there, apart from one component. If so,
 // the backends have got from that node whatever this one would send without the component.
 //
-// A way is a hash of two components, of which one passes targets or data to the other, and of their
-// arguments. It leaves out secrets, and the targets that a discovery finds.
+// A way is a hash of the ids and arguments of two neighbours in the WayGraph.
 #pragma once
 
-#include <span>
-
-#include "component/directory.h"
 #include "services/cluster/cluster_calls.h"
+#include "services/way_graph.h"
 
 namespace alloy {
-
-using Directories = std::span<const ComponentDirectory* const>;
 
 // Returns the data routes into and out of the component, as they would be if it were absent.
 std::vector<uint64_t> ways_past(std::string_view component, Directories directories);

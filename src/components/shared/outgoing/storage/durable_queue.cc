@@ -133,6 +133,7 @@ void DurableQueue::release_folder() {
   const bool has_backlog = std::ranges::any_of(store_->reader_keys(), [&](const std::string& key) {
     return store_->waiting_for(key).records_pending > 0;
   });
+  context_.stored->save_renewed_logins();
   claim->end();
   if (has_backlog) context_.stored->note_orphan();
   context_.stored->refused().write_waiting();
@@ -202,7 +203,7 @@ void DurableQueue::decide_backlogs() {
   std::map<std::string, std::vector<std::string>> former_keys;
   for (auto& [key, heirs, newcomers, has_records] : std::exchange(undecided_, {})) {
     const auto is_foreign = [&](const auto& heir) {
-      return was_of_another(context_, place_, key, heir);
+      return context_.stored->has_shifted(key) || was_of_another(context_, place_, key, heir);
     };
     const bool has_lost_heirs = std::erase_if(heirs, is_foreign) > 0 && heirs.empty();
     std::erase_if(heirs, [&](const std::string& heir) {
@@ -251,6 +252,7 @@ void DurableQueue::finish_moves() {
   end_partings(Partings::finished);
   if (!store_ || context_.stored == nullptr || context_.stored->is_loading()) return;
   context_.stored->refused().write_waiting();
+  context_.stored->save_renewed_logins();
   const bool has_moves = !unmoved_keys_.empty() || orphans_seen_ != context_.stored->orphans();
   if (!has_moves || awaits_end_of_load_ || outlets().empty() || is_disk_full()) return;
   for (const std::string& key : std::exchange(unmoved_keys_, {})) {

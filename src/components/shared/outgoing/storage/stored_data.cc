@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "components/shared/outgoing/storage/label_shift.h"
 #include "components/shared/outgoing/storage/queue_store.h"
 #include "components/shared/outgoing/storage/served_by.h"
 #include "services/unowned_mark.h"
@@ -39,15 +40,6 @@ size_t count_equal_ids(std::string_view left, std::string_view right) {
   for (size_t back = 1; back <= std::min(ids.size(), others.size()); ++back)
     count += ids[ids.size() - back] == others[others.size() - back];
   return count;
-}
-
-// Returns a destination's address with its account, or else with its token. The content of a token
-// file is left out, since it is renewed without a reload.
-std::string login_of(const DestinationIdentity& destination) {
-  const std::string& secret = destination.secret;
-  return destination.address + '\n' +
-         (destination.account.empty() ? secret.substr(0, secret.find(token_file_mark))
-                                      : destination.account);
 }
 
 std::set<std::string> logins_in(const std::vector<std::string>& keys) {
@@ -177,6 +169,7 @@ void StoredData::note_new_folder() {
 void StoredData::begin_load() {
   const SerialLock beginning(loads_mutex_);
   if (++loads_ > 1) return;
+  save_renewed_logins();
   const MutexLock lock(mutex_);
   are_writers_changing_ = true;
   forget_ended_claims();
@@ -188,35 +181,41 @@ void StoredData::begin_load() {
   }
 }
 
+// The writers that the first load lacks were in use before it too, and only their folders tell.
+void StoredData::note_logins_of_removed_writers() {
+  std::set<std::string> folders;
+  std::set<std::string> families;
+  for (const std::shared_ptr<Claim>& claim : live_claims()) {
+    MutexLock lock(mutex_);
+    const QueuePlace place = claim->place_;
+    if (claim->logins_.empty() || !families.insert(family_of(place.component) + place.inner).second)
+      continue;
+    lock.unlock();
+    for (std::string& relative : relatives_of(place.component))
+      if (was_in_last_run(relative)) folders.insert(QueuePlace{relative, place.inner}.own());
+  }
+  const MutexLock lock(mutex_);
+  for (const std::string& folder : folders)
+    if (!claims_.contains(folder))
+      logins_before_load_.merge(
+          logins_in(QueueStore::peek_reader_keys(queue::real_file_system(), folder)));
+}
+
 void StoredData::end_load() {
   const SerialLock ending(loads_mutex_);
   if (loads_ > 1) return void(--loads_);
-  if (!has_loaded_) {
-    // The writers that the first load lacks were in use before it too, and only their folders tell.
-    std::set<std::string> folders;
-    std::set<std::string> families;
-    for (const std::shared_ptr<Claim>& claim : live_claims()) {
-      MutexLock lock(mutex_);
-      const QueuePlace place = claim->place_;
-      if (claim->logins_.empty() ||
-          !families.insert(family_of(place.component) + place.inner).second)
-        continue;
-      lock.unlock();
-      for (std::string& relative : relatives_of(place.component))
-        if (was_in_last_run(relative)) folders.insert(QueuePlace{relative, place.inner}.own());
-    }
-    const MutexLock lock(mutex_);
-    for (const std::string& folder : folders)
-      if (!claims_.contains(folder))
-        logins_before_load_.merge(
-            logins_in(QueueStore::peek_reader_keys(queue::real_file_system(), folder)));
-  }
+  if (!has_loaded_) note_logins_of_removed_writers();
+  const bool has_new_feeds =
+      may_feeds_change_.exchange(false) && options_.find_feeds && !sends_by_command();
+  if (has_new_feeds) look_for_label_shift();
   has_loaded_ = true;
   are_writers_changing_ = are_sources_changing_ = false;
   settle(Settling::name_outputs);
   settle(Settling::give_up_backlogs);
   loads_ = 0;  // Reset first, or a queue could wait for a takeover that it has missed.
   settle(Settling::take_over_backlogs);
+  // This comes last, so that a start after a kill sees the shift again if a backlog is still there.
+  if (has_new_feeds) save_feeds();
   const MutexLock lock(mutex_);
   for (const auto& [folder, claim] : claims_) claim->keys_before_load_.reset();
 }
@@ -234,6 +233,7 @@ void StoredData::note_logins(Claim& claim, const Keys& keys) {
     former = logins_in(keys.former);
     logins_before_load_.insert(former.begin(), former.end());
   }
+  if (claim.logins_ != former) (is_loading() ? may_feeds_change_ : has_renewed_logins_) = true;
   if (is_loading()) {
     std::ranges::set_difference(claim.logins_, former,
                                 std::inserter(gained_logins_, gained_logins_.end()));
@@ -298,7 +298,9 @@ bool StoredData::are_of_two_pipelines(const DestinationIdentity& former,
   const std::string gone = login_of(former);
   const std::string added = login_of(next);
   const MutexLock lock(mutex_);
-  if (gone == added || !logins_before_load_.contains(gone)) return false;
+  if (gone == added) return false;
+  if (shifted_logins_.contains(gone)) return true;
+  if (!logins_before_load_.contains(gone)) return false;
   if (gained_logins_.contains(gone)) return true;
   const size_t writers_before = logins_before_load_.count(added);
   // While two writers swap destinations, one destination briefly has both. A writer that takes

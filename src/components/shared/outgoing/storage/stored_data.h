@@ -19,6 +19,8 @@
 
 namespace alloy::outgoing {
 
+struct FedWriter;
+
 // When a load ends, all queues take each of these steps before any takes the next.
 enum class Settling : unsigned char { name_outputs, give_up_backlogs, take_over_backlogs };
 
@@ -32,6 +34,8 @@ class StoredData final : public LoadObserver {
     // names.
     bool sends_by_command = false;
     std::function<std::string(std::string)> mask = nullptr;
+    // Returns the feed of each writer by its global id; see services/way_graph.h.
+    std::function<std::map<std::string, uint64_t>()> find_feeds = nullptr;
   };
   StoredData(Options options, Clock& clock)
       : options_(std::move(options)), refused_(options_.path, clock) {}
@@ -74,6 +78,7 @@ class StoredData final : public LoadObserver {
     std::vector<std::string> keys_;
     std::optional<std::vector<std::string>> keys_before_load_;
     std::set<std::string> logins_;  // Empty for a queue that feeds other components.
+    uint64_t feed_ = 0;
   };
   void claim(const std::string& folder, const std::shared_ptr<Claim>& claim);
   // Calls `use` if no queue has claimed the folder. No queue can claim it during the call.
@@ -90,6 +95,7 @@ class StoredData final : public LoadObserver {
 
   void begin_load() override;
   void note_changing_sources() override { are_sources_changing_ = true; }
+  void note_new_configuration() override { may_feeds_change_ = true; }
   void end_load() override;
   bool stores_for_former_owner(std::string_view global_id) const override;
   bool is_loading() const { return loads_ > 0; }
@@ -113,13 +119,18 @@ class StoredData final : public LoadObserver {
   // component that still exists.
   bool has_former_owner(const QueuePlace& place, const std::string& key) const;
   // Tells whether two destinations belong to different pipelines, rather than being one backend
-  // with a new address or token. The last load has then given `former` to another writer, or both
-  // were in use before it and `next` has gained no writer. While writers are changing, the answer
-  // is true whenever that may still turn out so.
+  // with a new address or token. The last load has then given `former` to another writer, or its
+  // label to another pipeline, or both were in use before it and `next` has gained no writer. While
+  // writers are changing, the answer is true whenever that may still turn out so.
   bool are_of_two_pipelines(const DestinationIdentity& former,
                             const DestinationIdentity& next) const;
   // Tells whether another pipeline's destination has taken the place of one in `former`.
   bool changes_pipeline(const OutputIdentity& former, const OutputIdentity& next) const;
+  // Tells whether the label of a reader's writer may have passed to another pipeline, in the last
+  // load that changed a login; see label_shift.h.
+  bool has_shifted(const std::string& key) const;
+  // Stores what feeds each login, if a login has changed between two loads.
+  void save_renewed_logins();
   // Tells whether the queue at `place` inherits the backlog that a processor left in the folder
   // `former`. The queue must be new, and no other new queue may have a more similar id; ties count.
   bool is_successor(const QueuePlace& place, std::string_view former, const std::string& key) const;
@@ -157,6 +168,11 @@ class StoredData final : public LoadObserver {
   std::vector<std::shared_ptr<Claim>> claims_of(std::string_view component_id) const;
   void forget_ended_claims() const REQUIRES(mutex_);
   void note_logins(Claim& claim, const Keys& keys) REQUIRES(mutex_);
+  void note_logins_of_removed_writers();
+  // The next three functions are defined in stored_data_feeds.cc.
+  void look_for_label_shift();
+  std::vector<FedWriter> fed_writers() const REQUIRES(mutex_);
+  void save_feeds();
   void settle(Settling step) const;
   std::string family_of(std::string_view component_folder) const;
   std::vector<std::string> others_listed_under(const std::string& key, const std::string& own);
@@ -171,10 +187,14 @@ class StoredData final : public LoadObserver {
   std::atomic<int> loads_ = 0;
   std::atomic<bool> are_writers_changing_ = false;
   std::atomic<bool> are_sources_changing_ = false;
+  std::atomic<bool> may_feeds_change_ = false;
+  std::atomic<bool> has_renewed_logins_ = false;
   std::atomic<bool> has_loaded_ = false;
   mutable Mutex mutex_;
   std::multiset<std::string> logins_before_load_ GUARDED_BY(mutex_);
   std::set<std::string> gained_logins_ GUARDED_BY(mutex_);  // The last load gave them to a writer.
+  std::set<std::pair<uint64_t, uint64_t>> saved_feeds_ GUARDED_BY(mutex_);  // See LoginFeeds.
+  std::set<std::string> shifted_logins_ GUARDED_BY(mutex_);
   // Caches the folders of each family, and of each block in former foreach items. The map is empty
   // when they have to be listed again.
   mutable std::map<std::string, std::vector<std::string>> folders_ GUARDED_BY(mutex_);

@@ -1,0 +1,55 @@
+// Links the running components that pass targets or data to each other, also across modules, and
+// gives each a hash of its arguments. The hashes leave out secrets, and the targets that a
+// discovery finds.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "component/directory.h"
+
+namespace alloy {
+
+using Directories = std::span<const ComponentDirectory* const>;
+
+uint64_t hash_of_pair(uint64_t first, uint64_t second);
+
+class WayGraph {
+ public:
+  struct Stop {
+    ComponentInfo info;
+    Value arguments;
+    bool has_receiver = false;
+    bool has_discovery = false;
+    // In a module, this leaves out all targets, since a discovery outside may have found them.
+    uint64_t arguments_hash = 0;
+    std::vector<const Stop*> previous = {};
+    std::vector<const Stop*> next = {};
+  };
+  using Stops = std::map<std::string, Stop, std::less<>>;
+
+  explicit WayGraph(Directories directories);
+  WayGraph(const WayGraph&) = delete;
+  WayGraph& operator=(const WayGraph&) = delete;
+
+  // The keys are the global ids of the components.
+  const Stops& stops() const { return stops_; }
+
+  // Returns the feed of each writer and exporter: a hash of the types and arguments of all
+  // components in front of it, without their labels. So a pipeline keeps its feed when it gets
+  // other labels or another backend. Writers that nothing is known to feed are left out.
+  std::map<std::string, uint64_t> feeds() const;
+
+ private:
+  void add(const ComponentDirectory& directory, ComponentInfo info);
+  void connect(Stop& stop);
+  void link_receiver(Stop& from, const Capsule& receiver);
+
+  Stops stops_;
+  // Receivers are compared as values, so it doesn't matter through which modules they were passed.
+  std::multimap<std::string, std::pair<CapsulePointer, Stop*>> receivers_;
+};
+
+}  // namespace alloy
