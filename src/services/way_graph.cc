@@ -9,6 +9,7 @@
 #include "cluster/ring.h"
 #include "component/components_within.h"
 #include "values/capsule.h"
+#include "values/secret.h"
 
 namespace alloy {
 namespace {
@@ -38,6 +39,24 @@ uint64_t hash_of_argument(const Value& value, const auto& visit) {
     visit(*value.as_capsule());
   }
   return hash;
+}
+
+// Only keeps the arguments that can't be hashed before all components are known. All arguments of
+// thousands of components would take tens of megabytes.
+void take_arguments(Stop& stop, const Object& arguments) {
+  std::vector<Object::Member> kept;
+  for (const Object::Member& member : arguments.members()) {
+    bool is_kept = member.key == "targets";
+    const auto visit = [&](const Capsule& capsule) {
+      is_kept |= dynamic_cast<const SecretText*>(&capsule) == nullptr;
+    };
+    const uint64_t hash = is_kept ? 0 : hash_of_argument(member.value, visit);
+    if (is_kept)
+      kept.push_back(member);
+    else
+      stop.arguments_hash += hash_of_pair(cluster::string_key(member.key), hash);
+  }
+  stop.arguments = Value::object(Object::sorted(std::move(kept)));
 }
 
 // Returns a component's share in the feeds behind it. There is none while it awaits its targets,
@@ -72,7 +91,8 @@ void WayGraph::add(const ComponentDirectory& directory, ComponentInfo info) {
   const std::string id = info.global_id();
   const auto values = directory.values_of(id);
   if (!values) return;
-  Stop& stop = stops_[id] = {std::move(info), values->arguments};
+  Stop& stop = stops_[id] = {std::move(info), Value()};
+  if (values->arguments.is_object()) take_arguments(stop, *values->arguments.as_object());
   if (!values->exports.is_object()) return;
   for (const auto& [name, value] : values->exports.as_object()->members()) {
     if (!value.is_capsule() || (name != "receiver" && name != "input")) continue;
