@@ -131,8 +131,8 @@ class ShiftedLabelsAndRenewedTokens(StoreStory):
             for store in self.stores[site]:
                 if store.kind == "pyroscope.write":
                     store.client.leave(lambda folder=store.id(f"p{number}"): folder in self.listed(), TEAMS[site])
-                else:
-                    store.client.send(ITEMS, TEAMS[site])
+                else:  # A sampler refuses further spans once its exporter's small queue is full.
+                    store.client.send(1 if store.kind == SAMPLER else ITEMS, TEAMS[site])
         change(self.config(after, 2))
         return {f"{store.name}/{site}1": list(store.client.acknowledged) for site in before for store in self.stores[site]}
 
