@@ -3,15 +3,16 @@
 #include <algorithm>
 #include <map>
 #include <ranges>
+#include <xxhash.h>
 
-#include "cluster/ring.h"
 #include "components/shared/outgoing/storage/served_by.h"
 
 namespace alloy::outgoing {
 namespace {
 
 uint64_t digest_of(const DestinationIdentity& destination) {
-  return cluster::string_key(login_of(destination));
+  const std::string login = login_of(destination);
+  return XXH3_64bits(login.data(), login.size());
 }
 
 auto feeds_of(const LoginFeeds& table, uint64_t login) {
