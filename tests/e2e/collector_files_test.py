@@ -147,7 +147,10 @@ class Reading(FilesStory):
     def test_a_source_in_a_variable_that_is_not_set_is_empty(self):
         self.write("c.yaml", SMALL)
         self.assertEqual(self.validate("--config=c.yaml", "--config=env:MORE"),
-                         (0, "(Warning) env:MORE:1: this source is empty\n"))
+                         (0, "(Warning) env:MORE:1: this source is empty\n"
+                             "(Warning) c.yaml:5: receiver/otlp: http is open to everybody, and an empty source may "
+                             "have been meant to guard it; write {} for what is meant to be empty\n"))
+        self.assertEqual(self.validate("--config=c.yaml", "--config=env:MORE", MORE="{}"), (0, ""))
 
     def test_names_that_differ_give_different_components(self):
         text = """

@@ -742,6 +742,7 @@ class Yaml(DoorStory):
         overlay["service"]["extensions"].append("bearertokenauth")
         collector = self.start(*flags)
         self.assertIn("empty:1: this source is empty", collector.log())
+        self.assertIn("is open to everybody, and an empty source may have been meant to guard it", collector.log())
         self.assert_open(doors, True)
         for text in (json.dumps(overlay), "connectors:", "", "# Generated.\n"):
             self.empty.write_text(text)

@@ -268,10 +268,19 @@ struct ServerReview {
           "a reference for its section is empty, or erased by the last key of a "
           "later source; {}",
           advice);
-    if (!sources.has_empty_source || idle_authenticator.empty() || !own.empty() ||
-        !server.name.starts_with("receiver/") || !find_field(server.schema, nullptr, "auth"))
+    if (!sources.has_empty_source || !own.empty() || !server.name.starts_with("receiver/") ||
+        !find_field(server.schema, nullptr, "auth"))
       return "";
-    return fmt::format("a source is empty and nothing uses {}; {}", idle_authenticator, advice);
+    if (!idle_authenticator.empty())
+      return fmt::format("a source is empty and nothing uses {}; {}", idle_authenticator, advice);
+    // Nothing tells this from an optional source that is rightly empty, which has to keep working.
+    sources.diagnostics.add(
+        Severity::warning,
+        fmt::format("{} is open to everybody, and an empty source may have been meant to guard "
+                    "it; {}",
+                    server.name, advice),
+        server.settings.line);
+    return "";
   }
 
   // The access settings of missing servers are remembered, since the file may just be truncated.
