@@ -295,6 +295,12 @@ class KafkaMetrics(ReceiverStory):
         cluster.down()
         self.wait_for_health("unhealthy", "refused")
 
+    def test_a_name_that_kafka_does_not_allow_is_not_copied_for_each_partition(self):
+        cluster = self.enter(KafkaCluster())
+        cluster.topic("a" * 250, 2)
+        self.collect("kafkametrics", {"brokers": [cluster.brokers], "scrapers": ["topics"]})
+        self.wait_for_health("unhealthy", "a topic's name has more than 249 bytes")
+
     def test_a_silent_broker_does_not_hold_up_the_stop(self):
         with socket.create_server(("127.0.0.1", 0)) as silent:
             self.collect("kafkametrics", {"brokers": [f"127.0.0.1:{silent.getsockname()[1]}"], "scrapers": ["brokers"],

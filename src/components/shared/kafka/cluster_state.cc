@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "base/mutex.h"
 #include "components/shared/kafka/configuration.h"
 #include "net/socket/dial.h"
@@ -69,6 +70,20 @@ Result<> accept_name(rd_kafka_conf_t* configuration) {
   return {};
 }
 
+// Each partition gets a copy of its topic's name, so a small answer could fill the memory.
+Result<> check_size(const rd_kafka_metadata_topic& topic, size_t partitions_before) {
+  constexpr size_t topic_name_bytes_max = 249;  // This is Kafka's own limit.
+  constexpr uint64_t partitions_max = 4'194'304;
+  constexpr uint64_t bytes_per_partition = 1024;
+  const uint64_t room =
+      bytes_of_share({.bytes_max = partitions_max * bytes_per_partition}) / bytes_per_partition;
+  if (std::string_view(topic.topic).size() > topic_name_bytes_max)
+    return fail(fmt::format("a topic's name has more than {} bytes", topic_name_bytes_max));
+  if (partitions_before + static_cast<size_t>(topic.partition_cnt) > room)
+    return fail(fmt::format("the wanted topics have more than {} partitions", room));
+  return {};
+}
+
 // Reads the state of the cluster once, with a client of its own.
 class Reader {
  public:
@@ -128,6 +143,7 @@ Result<> Reader::read_topics(ClusterState& state) {
   const auto code =
       kafka.metadata(client_.get(), 1, nullptr, &metadata, milliseconds_until(options_.deadline));
   if (code != RD_KAFKA_RESP_ERR_NO_ERROR) return problem("asking for topics", code);
+  const Owned<const struct rd_kafka_metadata> answer(metadata, kafka.metadata_destroy);
   for (int i = 0; i < metadata->broker_cnt; ++i) {
     const auto& broker = metadata->brokers[i];
     state.brokers.push_back({broker.id, fmt::format("{}:{}", broker.host, broker.port)});
@@ -135,6 +151,7 @@ Result<> Reader::read_topics(ClusterState& state) {
   for (int i = 0; i < metadata->topic_cnt; ++i) {
     const auto& topic = metadata->topics[i];
     if (!options_.is_wanted_topic(topic.topic)) continue;
+    TRY(check_size(topic, state.partitions.size()));
     for (int k = 0; k < topic.partition_cnt; ++k) {
       const auto& partition = topic.partitions[k];
       state.partitions[{topic.topic, partition.id}] = {
@@ -143,7 +160,6 @@ Result<> Reader::read_topics(ClusterState& state) {
           .in_sync = static_cast<size_t>(partition.isr_cnt)};
     }
   }
-  kafka.metadata_destroy(metadata);
   // The cluster id was cached by the metadata request, so this call needn't wait.
   if (char* id = kafka.clusterid(client_.get(), 0)) {
     state.id = id;
