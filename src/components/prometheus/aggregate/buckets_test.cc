@@ -60,6 +60,20 @@ TEST_CASE("a sum isn't copied for each histogram that is added to it") {
   CHECK(copied < 4 * sum.positive.size());
 }
 
+TEST_CASE("merging ten times as many histograms is not a hundred times the work") {
+  // In descending order, each addition moves all buckets that the sum has.
+  const auto count_moved = [](int32_t histograms) {
+    Buckets sum;
+    size_t moved = 0;
+    for (int32_t index = histograms; index > 0; --index) {
+      moved += sum.positive.size();
+      sum.add(with_buckets({{index, 1}}));
+    }
+    return moved;
+  };
+  CHECK(count_moved(50'000) < 15 * count_moved(5000));
+}
+
 TEST_CASE("a single histogram with very many buckets gets a lower resolution too") {
   Buckets::Side many;
   for (int32_t index = 0; index < 50'000; ++index) many.push_back({index, 1});

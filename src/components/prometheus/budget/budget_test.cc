@@ -59,6 +59,7 @@ TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget lets no flood of buckets thr
   SUBCASE("of a summary") { part = "m,quantile="; }
   for (int scrape = 0; scrape < 4; ++scrape, time_ms += 20'000) {
     for (int i = 0; i < 500; ++i) REQUIRE(passing(part + std::to_string(i)) == "");
+    CHECK(harness.metric("alloy_prometheus_budget_series_over") > 0);
     CHECK(passing("h_count h_sum") == (scrape < 2 ? "" : "h_count h_sum"));
     pass(20s);
   }
