@@ -14,6 +14,8 @@ LIMITS = [
     ("its lines of metadata", "wire", "line_labels_max"),
     ("its protobuf, written", "wire", "rewritten_bytes_base rewritten_growth_max rewritten_bytes_max metric_bytes_max"),
     ("its help texts", "components/prometheus/scrape", "help_bytes_max unit_bytes_max families_max"),
+    ("sets of other members", "components/prometheus/aggregate/cluster", "rule_set_steps_max rule_set_bytes_max rule_set_bytes_min"),
+    ("partitions of a Kafka cluster", "components/shared/kafka", "partitions_max topic_name_bytes_max"),
     ("positions of log groups", "components/otelcol/receiver/awscloudwatch", "others_max"),
     ("profile of which", "components/pyroscope/scrape", "view_bytes_max value_types_max"),
     ("secrets that `loki", "components/loki/secretfilter", "secrets_max passed_bytes_max"),

@@ -177,7 +177,8 @@ EVALUATING_ROUTES = {
 ROUTE_FLAGS = ["--server.http.enable-graphql", "--server.http.enable-graphql-playground", "--server.http.enable-pprof"]
 OWNER_ROUTES = ["/-/reload/eval"]
 SELECTOR_ROUTES = ["/api/v1/cost", "/api/v1/cost/try", "/api/v1/cost/savings"]
-# These take neither an expression nor a pattern from the client.
+# These take neither an expression nor a pattern from the client. Members of a cluster send each other their rules
+# of aggregation through its transport; other_rules_test.cc covers those.
 OTHER_ROUTES = r"""
     /-/(ready|healthy|reload|reload/proof|support) | /metrics | /debug/pprof(/|/cmdline|/profile|/symbol)?
   | /api/v0/component/ | /api/v1/ckit/transport/

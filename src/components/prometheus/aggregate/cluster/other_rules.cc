@@ -3,13 +3,18 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/memory/memory_share.h"
 #include "base/protobuf.h"
 #include "components/prometheus/aggregate/progress.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::prometheus::aggregate {
 namespace {
 
 constexpr size_t other_rule_sets_max = 8;
+constexpr uint64_t rule_set_steps_max = 5'000'000;
+constexpr uint64_t rule_set_bytes_max = 64 << 20;
+constexpr uint64_t rule_set_bytes_min = 16 << 20;
 // A member may not have loaded all its modules yet, so it is asked a few times.
 constexpr int ways_queries_max = 10;
 constexpr int64_t ways_query_interval_ms = 2000;
@@ -38,9 +43,13 @@ std::string encode_rules(std::span<const RuleArguments> rules) {
 }
 
 Result<std::vector<RulePointer>> decode_rules(std::string_view encoded) {
+  const uint64_t share = bytes_of_share({.parts = 16, .bytes_max = rule_set_bytes_max});
+  EvaluationBudget budget(
+      {.steps = rule_set_steps_max, .bytes = std::max(share, rule_set_bytes_min)});
+  const ThreadBudget charged(&budget);
   std::vector<RulePointer> rules;
   ProtobufReader all(encoded);
-  while (all.next()) {
+  while (all.next() && budget.take_bytes(sizeof(Rule))) {
     RuleArguments arguments{.outputs = {}};
     std::vector<std::string> labels;
     bool is_by = false;
@@ -61,6 +70,7 @@ Result<std::vector<RulePointer>> decode_rules(std::string_view encoded) {
     TRY(Rule rule, Rule::create(arguments));
     rules.push_back(std::make_shared<const Rule>(std::move(rule)));
   }
+  if (budget.is_spent()) return fail(budget.refusal());
   if (all.is_broken()) return fail("the rules are malformed");
   return rules;
 }
@@ -156,11 +166,12 @@ OtherRules::Known* OtherRules::note(std::string_view rules, int64_t seen_ms) {
   if (found == known_.end()) {
     if (known_.size() == other_rule_sets_max) return nullptr;
     auto decoded = decode_rules(rules);
-    if (!decoded) return nullptr;
-    found = known_.emplace(rules, Known{*std::move(decoded)}).first;
+    if (!decoded) refusal_ = decoded.error().message();
+    found =
+        known_.emplace(rules, Known{decoded.value_or(std::vector<RulePointer>()), !decoded}).first;
   }
   found->second.seen_ms = std::max(found->second.seen_ms, seen_ms);
-  return &found->second;
+  return found->second.is_refused ? nullptr : &found->second;
 }
 
 void OtherRules::confirm_ways(const std::string& member) {
@@ -171,15 +182,16 @@ void OtherRules::confirm_ways(const std::string& member) {
 // Targets only move when cluster members change. Later targets were never sent unaggregated.
 std::vector<MemberRules> OtherRules::list(int64_t now_ms) const {
   std::vector<MemberRules> all;
+  const bool has_changed = now_ms - names_changed_ms_ <= lookback_ms;
   for (const auto& [encoded, known] : known_)
-    all.push_back({known.rules, known.have_sent_raw && now_ms - names_changed_ms_ <= lookback_ms});
+    if (!known.is_refused) all.push_back({known.rules, known.have_sent_raw && has_changed});
   return all;
 }
 
 std::string OtherRules::describe() const {
   ProtobufWriter out = Announcement::begin(own_, since_ms_);
   for (const auto& [rules, known] : known_) {
-    if (known.is_present) continue;
+    if (known.is_present || known.is_refused) continue;
     ProtobufWriter gone = Announcement::begin(rules, known.seen_ms);
     gone.number(std::to_underlying(Announced::have_sent_raw), known.have_sent_raw);
     out.message(std::to_underlying(Announced::gone), gone);

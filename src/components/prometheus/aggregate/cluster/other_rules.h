@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <utility>
 
 #include "components/prometheus/aggregate/rules/rule.h"
 #include "services/cluster/member_descriptions.h"
@@ -36,10 +37,13 @@ class OtherRules {
   std::vector<MemberRules> list(int64_t now_ms) const;
   // Returns what this node announces.
   std::string describe() const;
+  // Returns why a set of rules was refused since the last call, or an empty text.
+  std::string take_refusal() { return std::exchange(refusal_, {}); }
 
  private:
   struct Known {
     std::vector<RulePointer> rules;
+    bool is_refused = false;  // Such a set is remembered so that it isn't compiled in every round.
     int64_t seen_ms = 0;
     bool is_present = false;
     bool have_sent_raw = false;
@@ -62,6 +66,7 @@ class OtherRules {
   std::map<std::string, Member> members_;
   std::vector<std::string> names_;
   int64_t names_changed_ms_ = 0;
+  std::string refusal_;
 };
 
 }  // namespace alloy::prometheus::aggregate

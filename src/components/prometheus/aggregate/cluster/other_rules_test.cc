@@ -1,6 +1,7 @@
 #include "components/prometheus/aggregate/cluster/other_rules.h"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 namespace alloy::prometheus::aggregate {
 namespace {
@@ -50,6 +51,33 @@ TEST_CASE("a node without rules knows those of another member") {
   CHECK(node.follow({{"other", other.describe()}}, 3000).empty());
   const RulePointer rule = node.list(3000).at(0).rules.at(0);
   CHECK(rule->key == Rule::create({.match = "g", .by = {}, .without = {{"pod"}}})->key);
+}
+
+// Returns the announcement of a node whose rules match names by the pattern and a number.
+std::string announce_patterns(std::string_view pattern, int count) {
+  std::vector<RuleArguments> rules;
+  rules.reserve(static_cast<size_t>(count));
+  for (int i = 0; i < count; ++i) {
+    rules.push_back(
+        {.match = fmt::format("{{__name__=~`{}{}`}}", pattern, i), .by = {}, .without = {{"pod"}}});
+  }
+  OtherRules node;
+  node.set_own(rules, 1000);
+  return node.describe();
+}
+
+TEST_CASE("the patterns of another member share a budget, and are only refused once") {
+  const MemberDescriptions members = {{"costly", announce_patterns(R"(\pL{100})", 5000)},
+                                      {"usual", announce_patterns("(a|b)_.+_total_", 2000)}};
+  OtherRules node = with_rule_since(1000);
+  node.follow(members, 2000);
+  CHECK_FALSE(node.take_refusal().empty());
+  node.follow(members, 3000);
+  CHECK(node.take_refusal().empty());
+  REQUIRE(node.list(3000).size() == 1);
+  CHECK(node.list(3000)[0].rules.size() == 2000);
+  node.follow({{"usual", members.at("usual")}}, 4000);
+  CHECK(node.describe() == with_rule_since(1000).describe());
 }
 
 }  // namespace

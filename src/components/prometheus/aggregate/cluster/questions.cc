@@ -52,6 +52,8 @@ void Sharing::follow_rules(TaskGroup& calling) {
     const auto view = cluster_.view();
     const auto queries =
         other_rules_.follow(descriptions_of(component_.global_id(), *view), now_ms());
+    if (const std::string refusal = other_rules_.take_refusal(); !refusal.empty())
+      component_.logger.warn("can't use the rules of another member", {{"err", refusal}});
     const auto* const meter = component_.services.find<cost::Meter>();
     WaysQuery ways{.component = component_.global_id(), .ways = {}};
     if (meter != nullptr && !queries.empty())
