@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "component/directory.h"
@@ -19,8 +20,10 @@ uint64_t hash_of_pair(uint64_t first, uint64_t second);
 class WayGraph {
  public:
   struct Stop {
-    ComponentInfo info;
-    Value arguments;
+    uint64_t id_hash = 0;
+    uint64_t type_hash = 0;
+    Role role = Role::other;
+    Value targets = {};
     bool has_receiver = false;
     bool has_discovery = false;
     // In a module, this leaves out all targets, since a discovery outside may have found them.
@@ -43,13 +46,20 @@ class WayGraph {
   std::map<std::string, uint64_t> feeds() const;
 
  private:
-  void add(const ComponentDirectory& directory, ComponentInfo info);
-  void connect(Stop& stop);
-  void link_receiver(Stop& from, const Capsule& receiver);
+  // What a component refers to can only be linked when all components are known.
+  struct Uses {
+    Stop* stop = nullptr;
+    const ComponentInfo* info = nullptr;
+    std::vector<CapsulePointer> capsules = {};
+  };
+
+  Uses add(const ComponentInfo& info, const ComponentValues& values);
+  void connect(const Uses& uses);
 
   Stops stops_;
   // Receivers are compared as values, so it doesn't matter through which modules they were passed.
-  std::multimap<std::string, std::pair<CapsulePointer, Stop*>> receivers_;
+  // The key is a hash of the text that they show.
+  std::unordered_multimap<uint64_t, std::pair<CapsulePointer, Stop*>> receivers_;
 };
 
 }  // namespace alloy

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "base/protobuf.h"
-#include "cluster/ring.h"
 
 namespace alloy {
 namespace {
@@ -19,10 +18,7 @@ const Stop* find_stop(const WayGraph& graph, std::string_view id) {
 }
 
 uint64_t way_between(const Stop& from, const Stop& to) {
-  const auto hash_of = [](const Stop& stop) {
-    return cluster::string_key(stop.info.global_id()) + stop.arguments_hash;
-  };
-  return hash_of_pair(hash_of(from), hash_of(to));
+  return hash_of_pair(from.id_hash + from.arguments_hash, to.id_hash + to.arguments_hash);
 }
 
 // The component `passed` is left out: data paths through it connect its neighbours directly.
