@@ -135,8 +135,7 @@ class StandingMemory(Story):
                 eventually(lambda series=series: push(series), what="the push to be taken")
         self.assertEqual(alloy.metric_sum("alloy_prometheus_aggregate_input_series"), 30_000)
         self.assertGreater(alloy.metric_sum("alloy_prometheus_aggregate_dropped_samples_total"), 0)
-        # Closing the intervals still takes more than the table leaves free.
-        self.assertLess(peak_bytes(alloy.child.pid), 1.5 * LIMIT)
+        self.check_peak(alloy)
 
     def test_a_list_that_relabelling_multiplies_is_refused(self):
         group = {"targets": [f"h{i}:80" for i in range(100_000)], "labels": {f"__meta_tag_l{i}": f"value-{i}" for i in range(20)}}

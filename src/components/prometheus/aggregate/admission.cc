@@ -11,7 +11,13 @@ void Aggregator::begin_batch() {
 }
 
 size_t Aggregator::room() {
-  if (memory_ != nullptr && (memory_->is_at_least(MemoryLevel::high) || !can_close())) return 0;
+  if (memory_ != nullptr) {
+    // New series leave some memory for the buckets that known histograms will gain.
+    const size_t growth_bytes = std::min<uint64_t>(table_.bucket_bytes(), memory_->limit() / 16);
+    if (memory_->is_at_least(MemoryLevel::high) ||
+        memory_->room() <= closing_bytes() + growth_bytes)
+      return 0;
+  }
   return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
 }
 
@@ -21,8 +27,7 @@ bool Aggregator::admits_buckets(InputNumber input, const Buckets& histogram) {
   if (has_room_ || memory_ == nullptr) return true;
   const Buckets* const kept = table_.histogram_of(input);
   if (kept != nullptr && histogram.size() <= kept->size()) return true;
-  // New series are admitted until memory is short, so known ones may go a little further.
-  return !memory_->is_at_least(MemoryLevel::full) && can_close(memory_->limit() / 16);
+  return !memory_->is_at_least(MemoryLevel::full) && can_close();
 }
 
 // The last histograms that are admitted may exceed the series limit, so that they stay whole.
