@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/text.h"
+#include "convert/otelcol/environment.h"
 #include "convert/otelcol/kinds.h"
 #include "convert/otelcol/settings_reader.h"
 #include "convert/otelcol/substitutes.h"
@@ -128,6 +129,9 @@ void complete_load_balancer(Settings settings) {
   reshape_grpc_client(settings.at("protocol").at("otlp").at("client"));
   const bool has_key = !settings.node().text_of("routing_key").empty();
   if (!has_key) settings.use_up("routing_key");
+  // Earlier releases ran with attributes beside another key, so that stays a warning.
+  const std::string_view key = settings.node().text_of("routing_key");
+  if (key != "attributes" && !has_variable(key)) settings.remove("routing_attributes");
   settings.at("collector_rules").set_default("key_by_signal", has_key ? "false" : "true");
 }
 

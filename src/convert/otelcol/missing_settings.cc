@@ -45,7 +45,7 @@ constexpr MissingSettings missing_settings[] = {
      "min_gc_interval_when_soft_limited partition peer_service_aggregation polls_to_archive "
      "profile_conditions profile_statements profiles profiles_endpoint query_sample_collection "
      "recreate refresh_frequency remote_sampling reporter_period "
-     "resolve_canonical_bootstrap_servers_only routing_attributes session_duration tail_storage "
+     "resolve_canonical_bootstrap_servers_only session_duration tail_storage "
      "telemetry top_query_collection"},
 
     // Dropping one of the following unsupported settings changes how the component behaves.
@@ -75,6 +75,7 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/kafka", "on_permanent_error"},
     {"processor/transform", "flatten_data"},
     {"exporter/kafka", "record_headers"},
+    {"exporter/loadbalancing", "routing_attributes"},
     {"extension/sigv4auth", "web_identity_token_file"},
 
     // These settings are supported in every type that has them.

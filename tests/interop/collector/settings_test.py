@@ -47,6 +47,7 @@ NEIGHBOURS = {
     "filter */libraries/[[]]/*": {"name": "a"}, "filter */severity_number/*": {"min": "INFO"},
     "datadog intake/proxy/*": {"key": "a"}, "jaeger_remote_sampling source/reload_interval": {"file": "a"},
     "prometheus *relabel_configs/*": {"target_label": "a"}, "prometheus */static_configs/*": {"targets": ["a"]},
+    "load_balancing routing_attributes": {"routing_key": "attributes"},
     "splunk_hec ack/path": {"extension": "ack"},
     "kafka record_headers/*": {"name": "a", "value": "a"},
     "resource */converted_type": {"key": "a", "action": "convert"}, "resource */pattern": {"key": "a", "action": "hash"},

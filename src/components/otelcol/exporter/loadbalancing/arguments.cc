@@ -16,8 +16,11 @@ Result<> CloudMapArguments::validate() const {
 }
 
 Result<> Arguments::validate() const {
-  if (routing_key_by_name(routing_key)) return {};
-  return fail("invalid routing key " + quote(routing_key), ErrorKind::invalid);
+  if (!routing_key_by_name(routing_key))
+    return fail("invalid routing key " + quote(routing_key), ErrorKind::invalid);
+  if ((routing_key == "attributes") != routing_attributes.empty()) return {};
+  return fail(R"(the routing key "attributes" and routing_attributes need each other)",
+              ErrorKind::invalid);
 }
 
 RoutingKey Arguments::key() const {

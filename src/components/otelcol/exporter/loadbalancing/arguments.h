@@ -154,6 +154,7 @@ struct Arguments {
   std::optional<SendingQueueArguments> sending_queue;
   DebugMetricsArguments debug_metrics;
   std::optional<CollectorRules> collector_rules;
+  std::vector<std::string> routing_attributes;
 
   static constexpr auto schema() {
     using T = Arguments;
@@ -162,7 +163,10 @@ struct Arguments {
         required_block<&T::resolver>("resolver", "How to find the backends."),
         optional<&T::routing_key>("routing_key",
                                   "What to keep together on one backend: traceID, service, "
-                                  "resource, metric or streamID."),
+                                  "resource, metric, streamID or attributes."),
+        optional<&T::routing_attributes>("routing_attributes",
+                                         "Names of the attributes for the key `attributes`.")
+            .ours(),
         optional<&T::timeout>("timeout", "Timeout for the queues of the backends; 0 means none."),
         block<&T::retry_on_failure>("retry_on_failure",
                                     "Retries of requests that a backend's queue refused. Without "

@@ -81,7 +81,7 @@ Result<> Balancer::configure(const Arguments& arguments,
   client_keys_ = std::make_shared<const otlp::ClientKeys>(otlp::client_keys_of(otlp.client.auth));
   timeout_ = arguments.timeout;
   auto next = std::make_shared<Routes>(*routes_);
-  next->key = arguments.key();
+  next->routing = {arguments.key(), arguments.routing_attributes};
   routes_ = next;
   // Removed backends are configured first, so that they hand nothing over to another tenant.
   for (const auto& [folder, backend] : folders_)
@@ -164,7 +164,7 @@ void Balancer::set_backends(std::vector<std::string> names, std::string_view res
     if (over_.stop_requested()) return;
     if (!known.empty() && std::ranges::equal(known, names, {}, &Backend::name)) return;
     auto next = std::make_shared<Routes>();
-    next->key = routes_->key;
+    next->routing = routes_->routing;
     next->ring = std::make_shared<const HashRing>(names);
     for (const std::string& name : names) {
       const auto found = std::ranges::find(known, name, &Backend::name);
@@ -315,8 +315,8 @@ Task<std::optional<Refusal>> Balancer::send(ExportRequest request, StopToken sto
   const auto take = [&](std::string_view piece) {
     const size_t key = FailedRequests::key_of(request.signal, piece);
     std::shared_ptr<TakenParts> parts = failed_requests_.claim(key);
-    if (!parts || parts->ring != routes->ring || parts->key != routes->key)
-      parts = std::make_shared<TakenParts>(routes->key, routes->ring,
+    if (!parts || parts->ring != routes->ring || parts->routing != routes->routing)
+      parts = std::make_shared<TakenParts>(routes->routing, routes->ring,
                                            std::vector<std::atomic<bool>>(routes->backends.size()),
                                            parts);
     for (const RoutedPart& part : parts->rest_of(request.signal, piece)) {

@@ -40,7 +40,7 @@ class Balancer final : public RequestSender {
   };
   using BackendPointer = std::shared_ptr<Backend>;
   struct Routes {
-    RoutingKey key = RoutingKey::trace_id;
+    Routing routing;
     std::shared_ptr<const HashRing> ring = std::make_shared<const HashRing>();
     std::vector<BackendPointer> backends;  // In the order of the ring's names.
   };

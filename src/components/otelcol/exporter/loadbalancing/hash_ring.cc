@@ -22,6 +22,13 @@ uint32_t crc_of(std::string_view text) {
 
 }  // namespace
 
+KeySum KeySum::of(std::string_view text) { return {crc_of(text), text.size()}; }
+
+void KeySum::append(KeySum next) {
+  crc = static_cast<uint32_t>(crc32_combine(crc, next.crc, static_cast<z_off_t>(next.bytes)));
+  bytes += next.bytes;
+}
+
 HashRing::HashRing(const std::vector<std::string>& names) {
   static_assert(std::endian::native == std::endian::little);
   struct Candidate {
@@ -59,8 +66,8 @@ HashRing::HashRing(const std::vector<std::string>& names) {
   for (const auto& [position, owner] : taken) points_.push_back({position, owner});
 }
 
-size_t HashRing::owner(std::string_view key) const {
-  const uint32_t position = crc_of(key) % positions;
+size_t HashRing::owner(KeySum key) const {
+  const uint32_t position = key.crc % positions;
   const auto found = std::ranges::lower_bound(points_, position, {}, &Point::position);
   return found == points_.end() ? points_.front().owner : found->owner;
 }

@@ -10,6 +10,15 @@
 
 namespace alloy::otelcol::loadbalancing {
 
+// The checksum of a key. Keys can be joined without reading their texts again.
+struct KeySum {
+  static KeySum of(std::string_view text);
+  void append(KeySum next);
+
+  uint32_t crc = 0;
+  size_t bytes = 0;
+};
+
 class HashRing {
  public:
   HashRing() = default;
@@ -18,7 +27,8 @@ class HashRing {
 
   bool empty() const { return points_.empty(); }
   // Returns the index of the name that owns the key. The ring must not be empty.
-  size_t owner(std::string_view key) const;
+  size_t owner(std::string_view key) const { return owner(KeySum::of(key)); }
+  size_t owner(KeySum key) const;
 
  private:
   struct Point {

@@ -58,7 +58,8 @@ class LoadBalancingExporter final : public ExporterComponent<Arguments> {
     } else if (key == RoutingKey::resource && arguments.collector_rules) {
       has_metrics ? input().take_only({Signal::logs, Signal::metrics})
                   : input().take_only({Signal::logs});
-    } else if (key != RoutingKey::service && key != RoutingKey::by_signal) {
+    } else if (key == RoutingKey::resource || key == RoutingKey::metric ||
+               key == RoutingKey::stream_id) {
       has_metrics ? input().take_only({Signal::metrics}) : input().take_only({});
     } else if (has_metrics) {
       input().take_only({Signal::traces, Signal::logs, Signal::metrics});

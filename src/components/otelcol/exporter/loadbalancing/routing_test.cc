@@ -33,7 +33,7 @@ TEST_CASE("the spans of a trace stay together, and nothing is lost") {
                          i == 0 ? "" : ",", i % 20 + 1, i + 1);
   }
   const std::string encoded = encoded_of(otlp::Signal::traces, spans_json(spans));
-  const auto parts = route(RoutingKey::trace_id, ring, otlp::Signal::traces, encoded);
+  const auto parts = route({RoutingKey::trace_id}, ring, otlp::Signal::traces, encoded);
   CHECK(parts.size() == 3);
   size_t items = 0;
   for (const RoutedPart& part : parts) {
@@ -48,7 +48,7 @@ TEST_CASE("one backend gets the request as it came") {
   const HashRing ring({"a"});
   const std::string encoded =
       encoded_of(otlp::Signal::logs, logs_json(R"({"body":{"stringValue":"x"}})"));
-  const auto parts = route(RoutingKey::service, ring, otlp::Signal::logs, encoded);
+  const auto parts = route({RoutingKey::service}, ring, otlp::Signal::logs, encoded);
   REQUIRE(parts.size() == 1);
   CHECK(parts.front().encoded == encoded);
 }
@@ -59,7 +59,7 @@ TEST_CASE("by signal, spans part by their traces and log records stay with their
   for (int i = 1; i <= 30; ++i)
     items += fmt::format(R"({}{{"traceId":"{:032x}"}})", i == 1 ? "" : ",", i);
   const auto parts = [&](RoutingKey key, otlp::Signal signal, std::string_view json) {
-    return route(key, ring, signal, encoded_of(signal, json)).size();
+    return route({key}, ring, signal, encoded_of(signal, json)).size();
   };
   CHECK(parts(RoutingKey::by_signal, otlp::Signal::traces, spans_json(items)) == 3);
   CHECK(parts(RoutingKey::by_signal, otlp::Signal::logs, logs_json(items)) == 1);
@@ -80,7 +80,7 @@ TEST_CASE("the points of a metric part by their streams") {
                                           points + "]}}"));
   size_t items = 0;
   for (const RoutedPart& part :
-       route(RoutingKey::stream_id, ring, otlp::Signal::metrics, encoded)) {
+       route({RoutingKey::stream_id}, ring, otlp::Signal::metrics, encoded)) {
     items += part.items;
     std::string json;
     wire::append_otlp_json(otlp::Signal::metrics, part.encoded, json);

@@ -20,7 +20,7 @@ namespace alloy::otelcol::loadbalancing {
 // Tells how a request was split, and which backends have taken their part. A backend may still
 // take its part after the request has failed.
 struct TakenParts {
-  RoutingKey key = RoutingKey::trace_id;
+  Routing routing;
   std::shared_ptr<const HashRing> ring;
   std::vector<std::atomic<bool>> is_taken;   // One flag per backend on the ring.
   std::shared_ptr<const TakenParts> former;  // An earlier, different split of the request.
@@ -32,7 +32,7 @@ struct TakenParts {
       for (const RoutedPart& part : former->rest_of(signal, encoded)) rest += part.encoded;
       encoded = rest;
     }
-    std::vector<RoutedPart> parts = route(key, *ring, signal, encoded);
+    std::vector<RoutedPart> parts = route(routing, *ring, signal, encoded);
     std::erase_if(parts, [&](const RoutedPart& part) { return is_taken[part.owner].load(); });
     return parts;
   }

@@ -1,0 +1,77 @@
+"""Expects the data that settings of the Collector 0.158 choose, and the places to which they send it."""
+import bisect
+import json
+import unittest
+import zlib
+
+from collector_files_test import OTLP
+from collector_rules_test import RulesStory, pipeline
+from collector_test import NO_METRICS
+from peers import eventually, free_port
+
+
+def pairs(attributes):
+    return [{"key": key, "value": value if isinstance(value, dict) else {"stringValue": value}} for key, value in attributes.items()]
+
+
+def backend_of(key, names):
+    """Follows the Collector's ring, on which each name has 200 of 131,071 positions."""
+    taken = {}
+    sums = [(zlib.crc32(name.encode() + number.to_bytes(4, "little")), name) for name in names for number in range(200)]
+    for position, _, name in sorted((each % 131071, each, name) for each, name in sums):
+        while position in taken:
+            position = (position + 1) % 131071
+        taken[position] = name
+    positions = sorted(taken)
+    return taken[positions[bisect.bisect_left(positions, zlib.crc32(key.encode()) % 131071) % len(positions)]]
+
+
+class Choices(RulesStory):
+    def assert_is_a_warning(self, signal, warning, **part):
+        status, said = self.check(pipeline(signal, **{"exporter": "nop: {}"} | part).replace("health_check", ""))
+        self.assertRegex(said, warning)
+        self.assertEqual(status, 0, said)
+
+    def test_attributes_choose_the_backend_that_the_collector_chooses(self):
+        url, requests = self.record()
+        names = [f"127.0.0.1:{free_port()}" for _ in range(3)]
+        signals = ("traces", "logs", "metrics")
+        self.run_collector(json.dumps({
+            "receivers": {f"otlp/{n}": {"protocols": {"grpc": {"endpoint": name}}} for n, name in enumerate(names)},
+            "exporters": {f"otlp_http/{n}": {"endpoint": f"{url}/{name}", "encoding": "json"} for n, name in enumerate(names)} | {
+                "load_balancing": {"routing_key": "attributes",
+                                   "routing_attributes": ["user", "span.kind", "log.severity", "library", "team"],
+                                   "resolver": {"static": {"hostnames": names}}, "protocol": {"otlp": {"tls": {"insecure": True}}}}},
+            "service": {"pipelines": {each: {"receivers": ["otlp"], "exporters": ["load_balancing"]} for each in signals} | {
+                f"{each}/{n}": {"receivers": [f"otlp/{n}"], "exporters": [f"otlp_http/{n}"]} for each in signals for n in range(3)}},
+        }).replace('"receivers": {', '"receivers": {' + OTLP + ", "), NO_METRICS)
+
+        def post(signal, kind, items):
+            self.post(signal, {f"resource{kind}": [{"resource": {"attributes": pairs({"team": "red"})}, f"scope{kind}": [
+                {"scope": {"attributes": pairs({"library": "l", "team": "hidden"})}} | items]}]})
+
+        def user(n, mark):
+            return {"attributes": pairs({"user": {"intValue": n}, "mark": f"<{mark}{n}>"})}
+
+        users = range(1, 21)
+        post("traces", "Spans", {"spans": [{"traceId": f"{n:032x}", "spanId": "2" * 16, "kind": kind} | user(n, mark)
+                                           for n in users for kind, mark in ((2, "span"), (3, "child"))]})
+        post("logs", "Logs", {"logRecords": [{"severityText": "WARN"} | user(n, "log") for n in users]})
+        post("metrics", "Metrics", {"metrics": [{"name": "g", "gauge": {"dataPoints": [{"asInt": 1} | user(n, "point") for n in users]}}]})
+        keys = dict.fromkeys(["span", "child"], "user={}|span.kind=Server|log.severity=|library=l|team=red|") | {
+            "log": "team=red|library=l|user={}|span.kind=|log.severity=WARN|",
+            "point": "team=red|library=l|user={}|span.kind=|log.severity=|"}
+        for mark, key in keys.items():
+            for n in users:
+                found = eventually(lambda: {path.split("/")[1] for path, _, body in requests[:] if f"<{mark}{n}>" in str(json.loads(body))})
+                self.assertEqual(found, {backend_of(key.format(n), names)}, (mark, n))
+
+    def test_routing_attributes_need_their_key(self):
+        balancer = "load_balancing: {resolver: {static: {hostnames: ['a:1']}}, %s}"
+        self.assert_is_a_warning("traces", "routing_attributes.* has no effect", exporter=balancer % "routing_attributes: [a]")
+        status, said = self.check(pipeline("traces", balancer % "routing_key: attributes").replace("health_check", ""))
+        self.assertEqual((status, "need each other" in said), (1, True), said)
+
+
+if __name__ == "__main__":
+    unittest.main()
