@@ -4,10 +4,13 @@ import json
 import unittest
 import zlib
 
+from collector_effects_test import answering
 from collector_files_test import OTLP
 from collector_rules_test import RulesStory, pipeline
 from collector_test import NO_METRICS
 from peers import eventually, free_port
+
+NO_INDEX = {"elasticsearch.mapping.hints": {"arrayValue": {"values": [{"stringValue": "_doc_count"}, {"stringValue": "_noindex"}]}}}
 
 
 def pairs(attributes):
@@ -71,6 +74,39 @@ class Choices(RulesStory):
         self.assert_is_a_warning("traces", "routing_attributes.* has no effect", exporter=balancer % "routing_attributes: [a]")
         status, said = self.check(pipeline("traces", balancer % "routing_key: attributes").replace("health_check", ""))
         self.assertEqual((status, "need each other" in said), (1, True), said)
+
+    def bulk_actions(self, signal, settings, telemetry):
+        """Returns the action and the document of each item that Elasticsearch gets."""
+        server = self.serve(answering(lambda _, path, body: json.dumps({"items": [{"create": {"status": 201}}] * (body.count(b"\n") // 2)})))
+        self.run_collector(pipeline(signal, f"elasticsearch: {{endpoint: 'http://127.0.0.1:{server.server_port}', compression: none, "
+                                            f"{settings}}}"), NO_METRICS)
+        self.post(signal, telemetry)
+        lines = list(map(json.loads, eventually(lambda: server.requests)[0][2].splitlines()))
+        return [action["create"] for action in lines[::2]], lines[1::2]
+
+    def test_a_log_record_chooses_its_ingest_pipeline_or_no_index(self):
+        records = [{"attributes": pairs(each)} for each in ({"elasticsearch.ingest_pipeline": "own"}, NO_INDEX, {})]
+        actions, documents = self.bulk_actions("logs", "logs_index: l, pipeline: usual, logs_dynamic_pipeline: {enabled: true}",
+                                               {"resourceLogs": [{"scopeLogs": [{"logRecords": records}]}]})
+        self.assertEqual(actions, [{"_index": "l", "pipeline": "own"}, {"_index": "l", "pipeline": "usual"}])
+        self.assertNotIn("attributes", documents[0])
+
+    def test_spans_and_their_events_choose_their_ids_or_no_index(self):
+        def named(name, **more):
+            return {"attributes": pairs({"elasticsearch.document_id": name, "elasticsearch.ingest_pipeline": "own"} | more)}
+
+        ids = {"traceId": "1" * 32, "spanId": "2" * 16}
+        spans = [ids | named("a") | {"events": [named("b"), named("c", **NO_INDEX)]}, ids | named("d", **NO_INDEX) | {"events": [named("e")]}]
+        actions, _ = self.bulk_actions("traces", "logs_index: l, traces_index: t, traces_dynamic_id: {enabled: true}",
+                                       {"resourceSpans": [{"scopeSpans": [{"spans": spans}]}]})
+        self.assertEqual(actions, [{"_index": "t", "_id": "a"}, {"_index": "l", "_id": "b"}, {"_index": "l", "_id": "e"}])
+
+    def test_a_scope_only_chooses_an_allowed_mode_and_the_first_is_the_default(self):
+        scopes = [{"scope": {"attributes": pairs(mode)}, "logRecords": [{"attributes": pairs({"a": "b"})}]}
+                  for mode in ({}, {"elastic.mapping.mode": "otel"}, {"elastic.mapping.mode": "No"})]
+        _, documents = self.bulk_actions("logs", "mapping: {allowed_modes: [RAW, ecs, none]}", {"resourceLogs": [{"scopeLogs": scopes}]})
+        self.assertEqual([each.keys() & {"a", "Attributes.a"} for each in documents], [{"a"}, {"Attributes.a"}])
+        eventually(lambda: "the mapping mode otel is not in allowed_modes" in self.collector.log())
 
 
 if __name__ == "__main__":

@@ -71,9 +71,10 @@ void reshape_elasticsearch(Settings settings) {
     }
   }
   settings.rename("retry", "retry_on_failure");
-  settings.gather("client", {"other_endpoints", "user", "password", "api_key", "logs_index",
-                             "traces_index", "pipeline", "mapping", "logstash_format",
-                             "logs_dynamic_id", "sending_queue", "retry_on_failure"});
+  settings.gather("client",
+                  {"other_endpoints", "user", "password", "api_key", "logs_index", "traces_index",
+                   "pipeline", "mapping", "logstash_format", "logs_dynamic_id", "traces_dynamic_id",
+                   "logs_dynamic_pipeline", "sending_queue", "retry_on_failure"});
   settings.at("client").set_default("timeout", "90s");
 }
 

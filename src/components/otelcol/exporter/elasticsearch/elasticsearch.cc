@@ -19,6 +19,22 @@ std::string text_or_empty(const otlp::AnyValue* value) {
   return value == nullptr ? std::string() : value->to_text();
 }
 
+std::string chosen_by(const otlp::Attributes& attributes, std::string_view key,
+                      DynamicArguments choice) {
+  return text_or_empty(choice.enabled ? attributes.find(key) : nullptr);
+}
+
+constexpr std::string_view id_attribute = "elasticsearch.document_id";
+
+// The hint marks items that are only meant for the connectors before the exporter.
+bool is_indexed(const otlp::Attributes& attributes) {
+  const otlp::AnyValue* hints = attributes.find("elasticsearch.mapping.hints");
+  return hints == nullptr || !hints->is(otlp::AnyKind::array) ||
+         std::ranges::none_of(hints->as_array(), [](const otlp::AnyValue& hint) {
+           return hint.is(otlp::AnyKind::text) && hint.as_text() == "_noindex";
+         });
+}
+
 // Follows the rules for the parts of a data stream's name (ECS, "Data Stream Fields").
 std::string stream_part(std::string_view text, std::string_view also_forbidden,
                         std::string_view suffix) {
@@ -49,12 +65,16 @@ class ElasticsearchMapping final : public DocumentMapping {
 
   bool add(const ItemOrigin& origin, const otlp::LogRecord& record,
            OutputList<BulkDocument>& documents) const override {
+    if (!is_indexed(record.attributes)) return true;
     const std::string mode = mode_of(origin);
     const Destination destination = route("logs", mode, origin, record.attributes);
-    BulkDocument document{.index = destination.index, .json = {}};
-    if (arguments_.logs_dynamic_id.enabled)
-      document.id = text_or_empty(record.attributes.find("elasticsearch.document_id"));
-    if (const auto known = check_mapping_mode(mode); !known) {
+    BulkDocument document{
+        .index = destination.index,
+        .json = {},
+        .id = chosen_by(record.attributes, id_attribute, arguments_.logs_dynamic_id),
+        .pipeline = chosen_by(record.attributes, "elasticsearch.ingest_pipeline",
+                              arguments_.logs_dynamic_pipeline)};
+    if (const auto known = check_mode(mode); !known) {
       document.problem = known.error().message();
     } else if (mode == "otel") {
       document.json = otel_document(origin, record, destination);
@@ -75,27 +95,38 @@ class ElasticsearchMapping final : public DocumentMapping {
            OutputList<BulkDocument>& documents) const override {
     const std::string mode = mode_of(origin);
     const Destination destination = route("traces", mode, origin, span.attributes);
-    BulkDocument document{.index = destination.index, .json = {}};
-    if (mode == "none" || mode == "raw") {
-      document.json =
-          flat_document(origin, span, destination, prefixes_of(mode), documents.budget());
-      return documents.add(std::move(document));
+    BulkDocument document{
+        .index = destination.index,
+        .json = {},
+        .id = chosen_by(span.attributes, id_attribute, arguments_.traces_dynamic_id)};
+    const auto known = check_mode(mode);
+    if (is_indexed(span.attributes)) {
+      if (!known) {
+        document.problem = known.error().message();
+      } else if (mode == "otel") {
+        document.json = otel_document(origin, span, destination);
+      } else if (mode != "bodymap") {
+        document.json =
+            flat_document(origin, span, destination, prefixes_of(mode), documents.budget());
+      } else {
+        document.problem = "spans need the mapping mode otel, none or raw";
+      }
+      if (!documents.add(std::move(document))) return false;
     }
-    if (mode != "otel") {
-      document.problem = "spans need the mapping mode otel, none or raw";
-      return documents.add(std::move(document));
-    }
-    document.json = otel_document(origin, span, destination);
-    if (!documents.add(std::move(document))) return false;
-    if (span.events.empty()) return true;
+    if (!known || mode != "otel" || span.events.empty()) return true;
     // Each event is charged for its resource and scope, even if duplicate keys shrink its document.
     const size_t bytes_min =
         (otlp::bytes_of(origin.resource.attributes) + otlp::bytes_of(origin.scope.attributes)) / 2;
     return std::ranges::all_of(span.events, [&](const auto& event) {
-      const Destination of_event = route("logs", mode, origin, event.read().attributes);
+      const otlp::Attributes& attributes = event.read().attributes;
+      if (!is_indexed(attributes)) return true;
+      const Destination of_event = route("logs", mode, origin, attributes);
       std::string json = otel_document(origin, span, event.read(), of_event);
       return documents.budget().take(bytes_min - std::min(bytes_min, json.size())) &&
-             documents.add({.index = of_event.index, .json = std::move(json), .is_item = false});
+             documents.add({.index = of_event.index,
+                            .json = std::move(json),
+                            .id = chosen_by(attributes, id_attribute, arguments_.traces_dynamic_id),
+                            .is_item = false});
     });
   }
 
@@ -106,7 +137,13 @@ class ElasticsearchMapping final : public DocumentMapping {
 
   std::string mode_of(const ItemOrigin& origin) const {
     const otlp::AnyValue* own = origin.scope.attributes.find("elastic.mapping.mode");
-    return own == nullptr ? arguments_.mapping.mode : own->to_text();
+    return own == nullptr ? arguments_.mapping.default_mode() : usual_mode_name(own->to_text());
+  }
+
+  Result<> check_mode(const std::string& mode) const {
+    TRY(check_mapping_mode(mode));
+    if (arguments_.mapping.allows(mode)) return {};
+    return fail(fmt::format("the mapping mode {} is not in allowed_modes", mode));
   }
 
   Destination route(const std::string& type, std::string_view mode, const ItemOrigin& origin,

@@ -14,9 +14,9 @@ using otlp::AnyValue;
 
 // These attributes are instructions for the exporter.
 constexpr std::string_view instructions[] = {
-    "data_stream.type",    "data_stream.dataset",       "data_stream.namespace",
-    "elasticsearch.index", "elasticsearch.document_id", "elasticsearch.mapping.hints",
-    "elastic.mapping.mode"};
+    "data_stream.type",     "data_stream.dataset",          "data_stream.namespace",
+    "elasticsearch.index",  "elasticsearch.document_id",    "elasticsearch.mapping.hints",
+    "elastic.mapping.mode", "elasticsearch.ingest_pipeline"};
 
 // Elasticsearch takes a place as [longitude, latitude] in the field "geo.location".
 void join_places(std::vector<otlp::KeyValue>& attributes, Scratch& scratch) {

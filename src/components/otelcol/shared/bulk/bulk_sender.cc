@@ -156,7 +156,8 @@ class BulkSender final : public PieceWriter {
     action.begin_object(options_.action);
     action.text("_index", document.index);
     action.optional_text("_id", document.id);
-    action.optional_text("pipeline", options_.pipeline);
+    action.optional_text("pipeline",
+                         document.pipeline.empty() ? options_.pipeline : document.pipeline);
     body.append(std::move(action).finish()).append("\n").append(document.json).append("\n");
   }
 

@@ -16,11 +16,14 @@ namespace alloy::otelcol {
 struct BulkDocument {
   std::string index;
   std::string json;
-  std::string id = {};       // If empty, the server chooses the id.
-  std::string problem = {};  // Says why there is no document for the item.
-  bool is_item = true;       // False for an item's further documents, which aren't counted.
+  std::string id = {};        // If empty, the server chooses the id.
+  std::string problem = {};   // Says why there is no document for the item.
+  bool is_item = true;        // False for an item's further documents, which aren't counted.
+  std::string pipeline = {};  // If empty, that of the BulkOptions applies.
 
-  size_t bytes() const { return index.size() + json.size() + id.size() + problem.size(); }
+  size_t bytes() const {
+    return index.size() + json.size() + id.size() + problem.size() + pipeline.size();
+  }
 };
 
 // The resource and scope of an item. The batch owns all members.
