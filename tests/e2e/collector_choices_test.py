@@ -1,12 +1,14 @@
 """Expects the data that settings of the Collector 0.158 choose, and the places to which they send it."""
 import bisect
 import json
+import os
 import unittest
+import unittest.mock
 import zlib
 
 from collector_effects_test import answering
 from collector_files_test import OTLP
-from collector_rules_test import RulesStory, pipeline
+from collector_rules_test import ONE_LOG, RulesStory, pipeline
 from collector_test import NO_METRICS
 from peers import eventually, free_port
 
@@ -107,6 +109,24 @@ class Choices(RulesStory):
         _, documents = self.bulk_actions("logs", "mapping: {allowed_modes: [RAW, ecs, none]}", {"resourceLogs": [{"scopeLogs": scopes}]})
         self.assertEqual([each.keys() & {"a", "Attributes.a"} for each in documents], [{"a"}, {"Attributes.a"}])
         eventually(lambda: "the mapping mode otel is not in allowed_modes" in self.collector.log())
+
+    def serve_aws(self, answer):
+        server = self.serve(answering(answer))
+        self.enterContext(unittest.mock.patch.dict(os.environ, AWS_ACCESS_KEY_ID="a", AWS_SECRET_ACCESS_KEY="b", AWS_EC2_METADATA_DISABLED="true",
+                                                   AWS_ENDPOINT_URL=f"http://127.0.0.1:{server.server_port}"))
+        return server
+
+    def test_the_signal_must_follow_the_prefix_of_an_object(self):
+        names = ["p/03/shop-any.json", "p/03/shop-logs_1.json", "p/03/shop-old-logs_1.json", "p/03/shop-traces_1.json"]
+        listing = "<R>%s</R>" % "".join(f"<Contents><Key>{each}</Key></Contents>" for each in names)
+        server = self.serve_aws(lambda _, path, body: listing if "list-type" in path else json.dumps(ONE_LOG))
+        receiver = ("awss3: {starttime: '2026-01-02 03:00', endtime: '2026-01-02 03:01', s3downloader: {s3_bucket: b, s3_prefix: p, "
+                    f"endpoint: 'http://127.0.0.1:{server.server_port}', s3_force_path_style: true, s3_partition_format: '03', "
+                    "file_prefix: shop-, file_prefix_include_telemetry_type: true}}")
+        self.run_collector(pipeline("logs", "nop: {}", receiver), NO_METRICS)
+        eventually(lambda: "Finished reading telemetry" in self.collector.log())
+        self.assertEqual([path for path, *_ in server.requests[1:]], ["/b/p/03/shop-logs_1.json"])
+        self.assert_is_a_warning("logs", "it is left out", receiver=receiver.replace("type: true", "type: maybe"))
 
 
 if __name__ == "__main__":

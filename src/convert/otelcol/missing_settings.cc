@@ -56,8 +56,6 @@ constexpr MissingSettings missing_settings[] = {
      "context kube_config_path", "the default cluster is asked"},
     {"receiver/awscloudwatch", "account_identifiers include_linked_accounts",
      "only the groups of this account are read"},
-    {"receiver/awss3", "file_prefix_include_telemetry_type",
-     "objects without a signal in their name are read too"},
     {"receiver/awss3", "notifications", "no server hears of the progress"},
     {"receiver/awss3", "encodings extension", "only the built-in formats are read"},
     {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
@@ -66,7 +64,8 @@ constexpr MissingSettings missing_settings[] = {
 
     // These settings work here, and are only left out of a result that Grafana Alloy has to run.
     {"receiver/awscloudwatch", "pattern"},
-    {"receiver/awss3", "skip_ingesting_tagged_objects tag_object_after_ingestion"},
+    {"receiver/awss3",
+     "file_prefix_include_telemetry_type skip_ingesting_tagged_objects tag_object_after_ingestion"},
     {"receiver/filestats", "attributes"},
     {"receiver/splunkhec", "ack extension"},
     {"receiver/cloudflare", "max_request_body_size"},
@@ -87,7 +86,8 @@ constexpr MissingSettings missing_settings[] = {
 constexpr MissingSettings formerly_missing[] = {
     {with_connections, "include_file_record_offset response_headers user_agent"},
     {"processor exporter extension", "cors"},
-    {"receiver/awss3", "skip_ingesting_tagged_objects tag_object_after_ingestion"},
+    {"receiver/awss3",
+     "file_prefix_include_telemetry_type skip_ingesting_tagged_objects tag_object_after_ingestion"},
     {"receiver/filestats", "attributes"},
     {"receiver/hostmetrics", "metadata_collection_interval"},
     {"receiver/nginx exporter/splunkhec", "cookies"},

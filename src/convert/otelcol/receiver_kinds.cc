@@ -129,14 +129,6 @@ void reshape_s3(Settings settings) {
   settings.rename("endtime", "end_time");
 }
 
-// Our receiver also reads objects without a signal in their name, so it needs no such setting.
-void accept_any_name(Settings settings) {
-  settings.if_given("s3downloader", [](Settings downloader) {
-    constexpr std::string_view name = "file_prefix_include_telemetry_type";
-    if (downloader.node().says(name, false)) downloader.use_up(name);
-  });
-}
-
 void reshape_solace(Settings settings) {
   YamlNode* brokers = settings.find("broker");
   if (brokers != nullptr && brokers->is_list() && !brokers->items.empty()) {
@@ -331,12 +323,7 @@ constexpr Kind receivers[] = {
      .reshape_further = add_file_permissions},
     {Section::receiver, "awscloudwatch", "otelcol.receiver.awscloudwatch", "l", reshape_cloudwatch},
     {Section::receiver, "awsecscontainermetrics", "otelcol.receiver.awsecscontainermetrics", "m"},
-    {.section = Section::receiver,
-     .type = "awss3",
-     .component = "otelcol.receiver.awss3",
-     .signals = "mlt",
-     .reshape = reshape_s3,
-     .reshape_further = accept_any_name},
+    {Section::receiver, "awss3", "otelcol.receiver.awss3", "mlt", reshape_s3},
     {Section::receiver, "googlecloudpubsub", "otelcol.receiver.googlecloudpubsub", "mlt"},
     {Section::receiver, "cloudflare", "otelcol.receiver.cloudflare", "l", lift_logs},
     {Section::receiver, "nginx", "otelcol.receiver.nginx", "m", reshape_nginx},

@@ -20,6 +20,7 @@ struct DownloaderArguments {
   bool s3_force_path_style = false;
   bool tag_object_after_ingestion = false;
   bool skip_ingesting_tagged_objects = false;
+  bool file_prefix_include_telemetry_type = false;
 
   static constexpr auto schema() {
     using T = DownloaderArguments;
@@ -32,6 +33,10 @@ struct DownloaderArguments {
         optional<&T::s3_partition_timezone>(
             "s3_partition_timezone", "Time zone for these folders; by default, the machine's."),
         optional<&T::file_prefix>("file_prefix", "Prefix of the objects' names."),
+        optional<&T::file_prefix_include_telemetry_type>(
+            "file_prefix_include_telemetry_type",
+            "Whether `logs_`, `metrics_` or `traces_` must follow the prefix.")
+            .ours(),
         optional<&T::endpoint>("endpoint", "URL of another store than AWS."),
         optional<&T::endpoint_partition_id>("endpoint_partition_id",
                                             "AWS partition of the endpoint.")

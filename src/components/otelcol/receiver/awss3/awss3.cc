@@ -103,7 +103,7 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
                                              folder, place.file_prefix);
       read_lately.push_back(std::move(folder));
       if (read_lately.size() > remembered_max) read_lately.pop_front();
-      if (has_output()) co_await read_all(bucket, prefix, stop);
+      if (has_output()) co_await read_all(bucket, prefix, &place, stop);
       if (stop.stop_requested()) co_return;
     }
     logger().info("Finished reading telemetry",
@@ -111,7 +111,8 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
   }
 
   // Reads all objects under the prefix, and resumes where it was after a failure.
-  Task<> read_all(std::shared_ptr<Bucket> bucket, std::string prefix, StopToken stop) {
+  Task<> read_all(std::shared_ptr<Bucket> bucket, std::string prefix,
+                  const DownloaderArguments* place, StopToken stop) {
     std::string token;
     PageTokens tokens;
     do {
@@ -126,8 +127,12 @@ class AwsS3Receiver final : public FetchingReceiver<Arguments> {
         // The configured prefix may name a signal too, so the rest of the name takes precedence.
         const std::string_view rest =
             std::string_view(name).substr(std::min(prefix.size(), name.size()));
-        if (!co_await ingest(bucket, name, signals_of(name, rest), Refused::skipped, stop))
-          co_return;
+        std::vector<otlp::Signal> signals = signals_of(name, rest);
+        std::erase_if(signals, [&](otlp::Signal signal) {
+          return place->file_prefix_include_telemetry_type &&
+                 !rest.starts_with(fmt::format("{}_", otlp::name_of(signal)));
+        });
+        if (!co_await ingest(bucket, name, signals, Refused::skipped, stop)) co_return;
       }
       token = page->next;
       if (token.empty()) co_return;
