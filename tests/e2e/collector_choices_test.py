@@ -8,7 +8,7 @@ import zlib
 
 from collector_effects_test import answering
 from collector_files_test import OTLP
-from collector_rules_test import ONE_LOG, RulesStory, pipeline
+from collector_rules_test import ONE_LOG, RulesStory, pipeline, values
 from collector_test import NO_METRICS
 from peers import eventually, free_port
 
@@ -127,6 +127,37 @@ class Choices(RulesStory):
         eventually(lambda: "Finished reading telemetry" in self.collector.log())
         self.assertEqual([path for path, *_ in server.requests[1:]], ["/b/p/03/shop-logs_1.json"])
         self.assert_is_a_warning("logs", "it is left out", receiver=receiver.replace("type: true", "type: maybe"))
+
+    def test_groups_of_linked_accounts_are_read(self):
+        own, linked = "111111111111", "022222222222"
+        arns = {each: f"arn:aws:logs:r:{each}:log-group:/shop" for each in (own, linked)}
+        searches = []
+
+        def aws(_, path, body):
+            if "GetCallerIdentity" in path:
+                return f"<R><GetCallerIdentityResult><Account>{own}</Account></GetCallerIdentityResult></R>"
+            asked = json.loads(body)
+            if "startTime" not in asked:
+                searches.append(asked)
+                return json.dumps({"logGroups": [{"logGroupName": "/shop", "arn": f"{arn}:*"} for arn in arns.values()]})
+            by = "logGroupName" if "logGroupName" in asked else "logGroupIdentifier"
+            return json.dumps({"events": [{"eventId": "1", "timestamp": 1, "message": f"{by} {asked[by]}"}]})
+
+        self.serve_aws(aws)
+        url, requests = self.record()
+        receiver = ("awscloudwatch: {region: r, logs: {poll_interval: 1h, groups: {autodiscover: "
+                    f"{{limit: 5, include_linked_accounts: true, account_identifiers: ['{own}', '{linked}']}}}}}}}}")
+        self.run_collector(pipeline("logs", f"otlp_http: {{endpoint: '{url}', encoding: json}}", receiver), NO_METRICS)
+
+        def sent():
+            return sorted((values(each["resource"])["cloud.account.id"], values(each["resource"])["cloudwatch.log.group.name"],
+                           each["scopeLogs"][0]["logRecords"][0]["body"]["stringValue"])
+                          for *_, body in requests[:] for each in json.loads(body)["resourceLogs"])
+
+        eventually(lambda: len(sent()) > 1)
+        self.assertEqual(sent(), [(linked, "/shop", f"logGroupIdentifier {arns[linked]}"), (own, "/shop", "logGroupName /shop")])
+        self.assertEqual(searches, [{"limit": 50, "includeLinkedAccounts": True, "accountIdentifiers": [own, linked]}])
+        self.assert_is_a_warning("logs", "it is left out", receiver=receiver.replace("accounts: true", "accounts: maybe"))
 
 
 if __name__ == "__main__":

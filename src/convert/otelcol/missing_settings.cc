@@ -54,8 +54,6 @@ constexpr MissingSettings missing_settings[] = {
     {with_connections, "response_headers", "answers lack these headers"},
     {"receiver processor/k8sattributes processor/resourcedetection extension/k8sleaderelector",
      "context kube_config_path", "the default cluster is asked"},
-    {"receiver/awscloudwatch", "account_identifiers include_linked_accounts",
-     "only the groups of this account are read"},
     {"receiver/awss3", "notifications", "no server hears of the progress"},
     {"receiver/awss3", "encodings extension", "only the built-in formats are read"},
     {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
@@ -63,7 +61,7 @@ constexpr MissingSettings missing_settings[] = {
     {"exporter/datadog", "orchestrator_explorer", "objects of Kubernetes are sent as logs"},
 
     // These settings work here, and are only left out of a result that Grafana Alloy has to run.
-    {"receiver/awscloudwatch", "pattern"},
+    {"receiver/awscloudwatch", "account_identifiers include_linked_accounts pattern"},
     {"receiver/awss3",
      "file_prefix_include_telemetry_type skip_ingesting_tagged_objects tag_object_after_ingestion"},
     {"receiver/filestats", "attributes"},
@@ -86,6 +84,7 @@ constexpr MissingSettings missing_settings[] = {
 constexpr MissingSettings formerly_missing[] = {
     {with_connections, "include_file_record_offset response_headers user_agent"},
     {"processor exporter extension", "cors"},
+    {"receiver/awscloudwatch", "account_identifiers include_linked_accounts"},
     {"receiver/awss3",
      "file_prefix_include_telemetry_type skip_ingesting_tagged_objects tag_object_after_ingestion"},
     {"receiver/filestats", "attributes"},

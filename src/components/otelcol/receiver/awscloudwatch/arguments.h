@@ -27,11 +27,20 @@ struct DiscoveryArguments {
   int64_t limit = 50;
   StreamArguments streams;
   std::string pattern = {};
+  bool include_linked_accounts = false;
+  std::vector<std::string> account_identifiers = {};
 
   static constexpr auto schema() {
     using T = DiscoveryArguments;
     return fields(optional<&T::prefix>("prefix", "Prefix of the groups' names."),
                   optional<&T::pattern>("pattern", "Text that the groups' names contain.").ours(),
+                  optional<&T::include_linked_accounts>(
+                      "include_linked_accounts",
+                      "Whether a monitoring account also reads its source accounts.")
+                      .ours(),
+                  optional<&T::account_identifiers>(
+                      "account_identifiers", "Ids of the accounts to read then; all by default.")
+                      .ours(),
                   optional<&T::limit>("limit", "Maximum number of groups."),
                   block<&T::streams>("streams", "Streams of each group to read; all by default."));
   }

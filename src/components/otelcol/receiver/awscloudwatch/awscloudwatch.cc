@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/text.h"
 #include "base/time/time_layout.h"
 #include "components/otelcol/receiver/awscloudwatch/log_service.h"
 #include "components/otelcol/receiver/awscloudwatch/progress.h"
@@ -99,8 +100,9 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
     }
     if (!groups.named.empty()) co_return selections;
     const DiscoveryArguments wanted = groups.autodiscover.value_or(DiscoveryArguments());
-    CO_TRY(const auto found,
-           co_await service->groups(wanted.prefix, wanted.pattern, wanted.limit, stop));
+    if (wanted.include_linked_accounts && account_.empty())
+      account_ = co_await service->account(stop);
+    CO_TRY(const auto found, co_await service->groups(wanted, account_, stop));
     for (const std::string& group : found) {
       std::ranges::move(selections_of(group, wanted.streams), std::back_inserter(selections));
     }
@@ -193,6 +195,9 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
   otlp::Part make_logs(const std::vector<LogEvent>& events, const std::string& group,
                        const std::string& region) const {
     using otlp::AnyValue;
+    const auto parts = split(group, ':');  // An ARN is arn:aws:logs:REGION:ACCOUNT:log-group:NAME.
+    const std::string_view name = parts.size() == 7 ? parts[6] : std::string_view(group);
+    const std::string_view account = parts.size() == 7 ? parts[4] : std::string_view(account_);
     TelemetryBuilder<otlp::LogRecord> logs;
     std::map<std::string_view, TelemetryBuilder<otlp::LogRecord>::ScopeItems*> streams;
     const auto observed =
@@ -203,9 +208,9 @@ class CloudWatchReceiver final : public FetchingReceiver<Arguments> {
         auto& resource = logs.add_resource();
         otlp::Attributes& attributes = resource.resource.edit().attributes;
         put(logs.scratch(), attributes, "aws.region", AnyValue::text(region));
-        put(logs.scratch(), attributes, "cloudwatch.log.group.name", AnyValue::text(group));
-        if (!account_.empty()) {
-          put(logs.scratch(), attributes, "cloud.account.id", AnyValue::text(account_));
+        put(logs.scratch(), attributes, "cloudwatch.log.group.name", AnyValue::text(name));
+        if (!account.empty()) {
+          put(logs.scratch(), attributes, "cloud.account.id", AnyValue::text(account));
         }
         if (!event.stream.empty()) {
           put(logs.scratch(), attributes, "cloudwatch.log.stream", AnyValue::text(event.stream));

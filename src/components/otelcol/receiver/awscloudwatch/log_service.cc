@@ -66,7 +66,9 @@ Task<Result<std::string>> LogService::call(std::string action, std::string body,
 Task<Result<LogService::Page>> LogService::events(const Selection* selection, Window window,
                                                   std::string token, StopToken stop) {
   JsonObject body;
-  body.text("logGroupName", selection->group).number("startTime", window.start);
+  body.text(selection->group.starts_with("arn:") ? "logGroupIdentifier" : "logGroupName",
+            selection->group);
+  body.number("startTime", window.start);
   body.number("endTime", window.end).number("limit", events_max_);
   if (!selection->names.empty()) body.texts("logStreamNames", selection->names);
   body.optional_text("logStreamNamePrefix", selection->prefix).optional_text("nextToken", token);
@@ -88,24 +90,33 @@ Result<LogService::Page> parse_events(std::string_view json) {
   return page;
 }
 
-Task<Result<std::vector<std::string>>> LogService::groups(std::string prefix, std::string pattern,
-                                                          int64_t limit, StopToken stop) {
+Task<Result<std::vector<std::string>>> LogService::groups(DiscoveryArguments wanted,
+                                                          std::string account, StopToken stop) {
+  const int64_t limit = wanted.limit;
+  const bool names_owners = wanted.include_linked_accounts && !account.empty();
   std::vector<std::string> groups;
   std::string token;
   PageTokens pages;
   do {
-    std::string body = fmt::format(R"({{"limit":{})", groups_max);
-    if (!prefix.empty()) body += R"(,"logGroupNamePrefix":)" + json_string(prefix);
+    JsonObject body;
+    body.number("limit", groups_max).optional_text("logGroupNamePrefix", wanted.prefix);
     // The API takes a prefix or a pattern, not both, so with a prefix the pattern is applied
     // locally.
-    if (prefix.empty() && !pattern.empty())
-      body += R"(,"logGroupNamePattern":)" + json_string(pattern);
-    if (!token.empty()) body += R"(,"nextToken":)" + json_string(token);
-    CO_TRY(const std::string json, co_await call("DescribeLogGroups", body + "}", stop));
+    if (wanted.prefix.empty()) body.optional_text("logGroupNamePattern", wanted.pattern);
+    if (wanted.include_linked_accounts) body.flag("includeLinkedAccounts", true);
+    if (!wanted.account_identifiers.empty())
+      body.texts("accountIdentifiers", wanted.account_identifiers);
+    body.optional_text("nextToken", token);
+    CO_TRY(const std::string json, co_await call("DescribeLogGroups", body.json(), stop));
     CO_TRY(const auto document, JsonDocument::parse(json));
     for (const JsonNode group : document.root()["logGroups"].elements()) {
-      const std::string_view name = group["logGroupName"].text();
-      if (prefix.empty() || name.contains(pattern)) groups.emplace_back(name);
+      const std::string name(group["logGroupName"].text());
+      if (!wanted.prefix.empty() && !name.contains(wanted.pattern)) continue;
+      // AWS only finds another account's group by its ARN. Our own keep their saved positions.
+      std::string_view arn = group["arn"].text();
+      if (arn.ends_with(":*")) arn.remove_suffix(2);
+      const bool is_foreign = names_owners && !arn.empty() && !arn.contains(":" + account + ":");
+      groups.push_back(is_foreign ? std::string(arn) : name);
     }
     token = document.root()["nextToken"].text();
     CO_TRY(pages.add(token));

@@ -12,7 +12,7 @@ namespace alloy::otelcol::receiver_awscloudwatch {
 
 // Some streams of a group, or all of them.
 struct Selection {
-  std::string group;
+  std::string group;  // The name, or the ARN for a group of another account.
   std::vector<std::string> names;
   std::string prefix;
 
@@ -44,9 +44,9 @@ class LogService {
   // Fetches a page of log events. `selection` must outlive the call.
   Task<Result<Page>> events(const Selection* selection, Window window, std::string token,
                             StopToken stop);
-  // The names of groups, at most `limit`.
-  Task<Result<std::vector<std::string>>> groups(std::string prefix, std::string pattern,
-                                                int64_t limit, StopToken stop);
+  // Returns the groups as a Selection names them. `account` is our own, or empty if it is unknown.
+  Task<Result<std::vector<std::string>>> groups(DiscoveryArguments wanted, std::string account,
+                                                StopToken stop);
   // Empty if AWS doesn't say.
   Task<std::string> account(StopToken stop);
 
