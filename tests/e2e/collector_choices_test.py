@@ -2,6 +2,7 @@
 import bisect
 import json
 import os
+import re
 import unittest
 import unittest.mock
 import zlib
@@ -158,6 +159,40 @@ class Choices(RulesStory):
         self.assertEqual(sent(), [(linked, "/shop", f"logGroupIdentifier {arns[linked]}"), (own, "/shop", "logGroupName /shop")])
         self.assertEqual(searches, [{"limit": 50, "includeLinkedAccounts": True, "accountIdentifiers": [own, linked]}])
         self.assert_is_a_warning("logs", "it is left out", receiver=receiver.replace("accounts: true", "accounts: maybe"))
+
+    def test_vcenter_merges_points_and_filters_resources(self):
+        def datastore(name):
+            properties = {"name": name, "parent": "dc", "summary.capacity": 100, "summary.freeSpace": 30}
+            return ("Datastore", name, properties)
+
+        objects = "".join(
+            f'<objects><obj type="{kind}">{name}</obj>%s</objects>' % "".join(
+                f"<propSet><name>{key}</name><val>{value}</val></propSet>" for key, value in properties.items())
+            for kind, name, properties in [("Datacenter", "dc", {"name": "Berlin"}), *map(datastore, ["ssd-1", "ssd-2", "tape"])])
+
+        def vcenter(_, path, body):
+            call = re.search(rb"Body><(\w+)", body)
+            name = call[1].decode() if call else ""
+            content = {"RetrieveServiceContent": "".join(f"<{each}>a</{each}>" for each in (
+                "rootFolder", "propertyCollector", "viewManager", "perfManager", "sessionManager")), "RetrievePropertiesEx": objects}
+            return f"<Envelope><Body><{name}Response><returnval>{content.get(name, 'a')}</returnval></{name}Response></Body></Envelope>"
+
+        (url, requests), server = self.record(), self.serve(answering(vcenter))
+        receiver = f"""vcenter: {{endpoint: 'http://127.0.0.1:{server.server_port}', username: u, password: p, initial_delay: 0s,
+            metrics: {{vcenter.datastore.disk.usage: {{attributes: []}},
+                      vcenter.datacenter.disk.space: {{attributes: [], aggregation_strategy: avg}},
+                      vcenter.datacenter.cluster.count: {{attributes: [status]}}}},
+            resource_attributes: {{vcenter.datastore.name: {{metrics_include: [{{regexp: ^ssd}}], metrics_exclude: [{{strict: ssd-2}}]}}}}}}"""
+        self.run_collector(pipeline("metrics", f"otlp_http: {{endpoint: '{url}', encoding: json}}", receiver), NO_METRICS)
+        found = {values(each["resource"]).get("vcenter.datastore.name"): {
+            metric["name"]: [(values(point), int(point["asInt"])) for point in metric["sum"]["dataPoints"]]
+            for metric in each["scopeMetrics"][0]["metrics"] if "sum" in metric}
+            for each in json.loads(eventually(lambda: requests)[0][2])["resourceMetrics"]}
+        self.assertEqual(set(found), {None, "ssd-1"})
+        self.assertEqual(found["ssd-1"]["vcenter.datastore.disk.usage"], [({}, 100)])
+        self.assertEqual(found[None]["vcenter.datacenter.disk.space"], [({}, 150)])
+        self.assertEqual(found[None]["vcenter.datacenter.cluster.count"], [({"status": each}, 0) for each in ("gray", "green", "red", "yellow")])
+        self.assert_is_a_warning("metrics", "it is left out", receiver=receiver.replace("[status]", "{a: b}"))
 
 
 if __name__ == "__main__":

@@ -7,28 +7,40 @@
 #include "components/otelcol/shared/arguments/table_blocks.h"
 #include "components/otelcol/shared/arguments/tls_arguments.h"
 #include "components/otelcol/shared/consumer.h"
+#include "components/otelcol/shared/receiving/switches.h"
 #include "values/secret.h"
 
 namespace alloy::otelcol::receiver_vcenter {
 
-struct SwitchArguments {
-  bool enabled = true;
-
+// These two are blocks, in which Grafana Alloy requires `enabled` and knows nothing else.
+struct MetricArguments : MetricSwitch {
   static constexpr auto schema() {
-    return fields(required<&SwitchArguments::enabled>("enabled", "Whether to create it."));
+    using T = MetricSwitch;
+    return fields(
+        required<&T::enabled>("enabled", "Whether to create it."),
+        optional<&T::attributes>("attributes", "Attributes to keep.").ours(),
+        optional<&T::aggregation_strategy>("aggregation_strategy", "How to merge points.").ours());
   }
-  bool operator==(const SwitchArguments&) const = default;
 };
 
-template <const auto& table>
-struct TableSwitches {
-  std::array<SwitchArguments, table.size()> chosen;
+struct AttributeArguments : ResourceSwitch {
+  static constexpr auto schema() {
+    using T = ResourceSwitch;
+    return fields(required<&T::enabled>("enabled", "Whether to create it."),
+                  optional<&T::metrics_include>("metrics_include", "Values to report.").ours(),
+                  optional<&T::metrics_exclude>("metrics_exclude", "Values to leave out.").ours());
+  }
+};
 
-  constexpr TableSwitches() {
+template <class Switch, const auto& table>
+struct TableSwitches {
+  std::array<Switch, table.size()> chosen;
+
+  TableSwitches() {
     for (size_t i = 0; i < table.size(); ++i) chosen[i].enabled = table[i].is_usual;
   }
   static constexpr auto schema() { return blocks_of_table<TableSwitches, table>(); }
-  bool is_on(RowOf<table> row) const { return chosen[row.index].enabled; }
+  const Switch& of(RowOf<table> row) const { return chosen[row.index]; }
   bool operator==(const TableSwitches&) const = default;
 };
 
@@ -36,8 +48,8 @@ struct Arguments {
   std::string endpoint;
   std::string username;
   Secret password;
-  TableSwitches<known_metrics> metrics;
-  TableSwitches<known_attributes> resource_attributes;
+  TableSwitches<MetricArguments, known_metrics> metrics;
+  TableSwitches<AttributeArguments, known_attributes> resource_attributes;
   Duration collection_interval = 1min;
   Duration initial_delay = 1s;
   Duration timeout = 0s;

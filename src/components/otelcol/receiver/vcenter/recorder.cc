@@ -2,23 +2,31 @@
 
 #include <algorithm>
 
+#include "base/contains.h"
+#include "components/otelcol/shared/receiving/merged_numbers.h"
+
 namespace alloy::otelcol::receiver_vcenter {
 
 void Recorder::begin_resource() {
   resource_attributes_.clear();
   scope_ = nullptr;
   known_.clear();
+  merged_.clear();
+  is_admitted_ = true;
 }
 
 void Recorder::attribute(ResourceAttribute which, std::string_view value) {
-  if (!arguments_.resource_attributes.is_on(which)) return;
+  const ResourceSwitch& given = arguments_.resource_attributes.of(which);
+  if (!given.enabled) return;
+  if (!given.admits(value)) is_admitted_ = false;
   resource_attributes_.emplace_back(known_attributes[which.index].name,
                                     metrics_.scratch().keep(value));
 }
 
 void Recorder::add(Metric metric, const otlp::NumberValue& value, Attributes attributes,
                    uint64_t time) {
-  if (!arguments_.metrics.is_on(metric)) return;
+  const MetricSwitch& given = arguments_.metrics.of(metric);
+  if (!given.enabled || !is_admitted_) return;
   const MetricInfo& info = known_metrics[metric.index];
   if (scope_ == nullptr) {
     auto& resource = metrics_.add_resource();
@@ -38,14 +46,26 @@ void Recorder::add(Metric metric, const otlp::NumberValue& value, Attributes att
     if (info.kind == Kind::sum) made.sum.edit().temporality = otlp::Temporality::cumulative;
     known = known_.insert(known_.end(), {metric, &made});
   }
-  otlp::Metric& into = *known->second;
-  otlp::NumberDataPoint& point = info.kind == Kind::sum ? metrics_.append(into.sum.edit().points)
-                                                        : metrics_.append(into.gauge.edit().points);
-  point.time_unix_nano = time == 0 ? now_ : time;
-  point.value = value;
-  for (const auto& [name, attribute] : attributes) {
-    put(metrics_.scratch(), point.attributes, name, attribute);
+  if (time == 0) time = now_;
+  const auto is_kept = [&](std::string_view name) {
+    return !given.attributes || contains(*given.attributes, name);
+  };
+  std::string key;
+  for (const auto& [name, attribute] : attributes)
+    if (given.attributes && is_kept(name)) otlp::encode_key_value({name, attribute}, key);
+  Point single;
+  Point& point = given.attributes ? merged_[{metric.index, time, std::move(key)}] : single;
+  if (++point.count == 1) {
+    otlp::Metric& into = *known->second;
+    point.made = &metrics_.append(info.kind == Kind::sum ? into.sum.edit().points
+                                                         : into.gauge.edit().points);
+    point.made->time_unix_nano = time;
+    for (const auto& [name, attribute] : attributes)
+      if (is_kept(name)) put(metrics_.scratch(), point.made->attributes, name, attribute);
   }
+  const MergeStrategy usual = info.kind == Kind::sum ? MergeStrategy::sum : MergeStrategy::avg;
+  point.made->value =
+      merge_number(given.aggregation_strategy.value_or(usual), value, point.count, point.total);
 }
 
 }  // namespace alloy::otelcol::receiver_vcenter

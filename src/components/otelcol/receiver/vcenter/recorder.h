@@ -2,7 +2,10 @@
 #pragma once
 
 #include <initializer_list>
+#include <map>
+#include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -30,6 +33,12 @@ class Recorder {
   otlp::Part build() const { return metrics_.build(); }
 
  private:
+  struct Point {
+    otlp::NumberDataPoint* made = nullptr;
+    otlp::NumberValue total;
+    int64_t count = 0;
+  };
+
   void add(Metric metric, const otlp::NumberValue& value, Attributes attributes, uint64_t time);
 
   const Arguments& arguments_;
@@ -38,6 +47,9 @@ class Recorder {
   std::vector<std::pair<std::string_view, std::string_view>> resource_attributes_;
   otlp::ScopeItems<otlp::Metric>* scope_ = nullptr;      // Null: the resource has no metric yet.
   std::vector<std::pair<Metric, otlp::Metric*>> known_;  // The metrics of the current resource.
+  bool is_admitted_ = true;  // False if a filter leaves the current resource out.
+  // The key is the metric's index, the time, and the encoded attributes that are kept.
+  std::map<std::tuple<size_t, uint64_t, std::string>, Point> merged_;
 };
 
 }  // namespace alloy::otelcol::receiver_vcenter

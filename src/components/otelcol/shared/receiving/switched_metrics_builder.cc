@@ -4,24 +4,12 @@
 
 #include "base/contains.h"
 #include "base/text.h"
+#include "components/otelcol/shared/receiving/merged_numbers.h"
 
 namespace alloy::otelcol {
 namespace {
 
 using otlp::NumberValue;
-
-NumberValue combine_numbers(MergeStrategy strategy, const NumberValue& total,
-                            const NumberValue& value) {
-  const bool is_whole = value.kind == NumberValue::Kind::integer;
-  const bool is_less = is_whole ? value.integer < total.integer : value.real < total.real;
-  if (strategy == MergeStrategy::min) return is_less ? value : total;
-  if (strategy == MergeStrategy::max) return is_less ? total : value;
-  if (!is_whole) return NumberValue::of(total.real + value.real);
-  int64_t sum = 0;
-  if (__builtin_add_overflow(total.integer, value.integer, &sum))
-    sum = value.integer < 0 ? INT64_MIN : INT64_MAX;
-  return NumberValue::of(sum);
-}
 
 // There are few switches but many resources, and a lookup by key would copy each name.
 const ResourceSwitch* find_resource_switch(const Switches& switches, std::string_view name) {
@@ -115,16 +103,8 @@ void SwitchedMetricsBuilder::merge(size_t index, const NumberValue& value,
     otlp::encode_key_value({attribute.name, attribute.value}, key);
   }
   MergedPoint& merged = merged_[{index, std::move(key)}];
-  if (++merged.count == 1) {
-    merged.point = builder_.add_point(catalog_.metrics[index], value, kept);
-    merged.total = value;
-  } else {
-    merged.total = combine_numbers(choice.strategy, merged.total, value);
-  }
-  const int64_t divisor = choice.strategy == MergeStrategy::avg ? merged.count : 1;
-  merged.point->value = value.kind == NumberValue::Kind::integer
-                            ? NumberValue::of(merged.total.integer / divisor)
-                            : NumberValue::of(merged.total.real / static_cast<double>(divisor));
+  if (++merged.count == 1) merged.point = builder_.add_point(catalog_.metrics[index], value, kept);
+  merged.point->value = merge_number(choice.strategy, value, merged.count, merged.total);
 }
 
 }  // namespace alloy::otelcol
