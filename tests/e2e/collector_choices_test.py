@@ -1,5 +1,6 @@
 """Expects the data that settings of the Collector 0.158 choose, and the places to which they send it."""
 import bisect
+import gzip
 import json
 import os
 import re
@@ -193,6 +194,27 @@ class Choices(RulesStory):
         self.assertEqual(found[None]["vcenter.datacenter.disk.space"], [({}, 150)])
         self.assertEqual(found[None]["vcenter.datacenter.cluster.count"], [({"status": each}, 0) for each in ("gray", "green", "red", "yellow")])
         self.assert_is_a_warning("metrics", "it is left out", receiver=receiver.replace("[status]", "{a: b}"))
+
+    def test_a_check_is_compressed_and_sends_cookies_back(self):
+        server = self.serve(answering(lambda *_: "", Set_Cookie="node=2"))
+        url = f"http://127.0.0.1:{server.server_port}"
+        receiver = f"""http_check: {{initial_delay: 0s, collection_interval: 50ms, timeout: 1m, targets: [
+            {{endpoint: '{url}/gzip', method: POST, body: sold, compression: gzip, compression_params: {{level: 9}}, cookies: {{}}}},
+            {{endpoint: '{url}/lz4', compression: lz4}}, {{endpoint: '{url}/plain', method: POST, body: sold}},
+            {{endpoint: '{url}/own', method: POST, body: sold, compression: gzip, headers: {{Content-Encoding: br}}}}]}}"""
+        self.run_collector(pipeline("metrics", "nop: {}", receiver), NO_METRICS)
+
+        def first_two(path):
+            found = eventually(lambda: len(found := [each for each in server.requests[:] if each[0] == path]) > 1 and found)
+            return [(headers["Content-Encoding"], headers["Cookie"], body) for _, headers, body in found[:2]]
+
+        self.assertEqual([(*headers, gzip.decompress(body)) for *headers, body in first_two("/gzip")],
+                         [("gzip", None, b"sold"), ("gzip", "node=2", b"sold")])
+        self.assertEqual([(encoding, body[:4]) for encoding, _, body in first_two("/lz4")], [("lz4", b"\x04\x22\x4d\x18")] * 2)
+        self.assertEqual(first_two("/plain"), [(None, None, b"sold")] * 2)
+        self.assertEqual(first_two("/own"), [("br", None, b"sold")] * 2)
+        for wrong in ("compression: br", "cookies: true", "compression_params: {level: high}", "compression_params: {a: b}"):
+            self.assert_is_a_warning("metrics", "it is left out|has no effect", receiver=receiver.replace("compression: lz4", wrong))
 
 
 if __name__ == "__main__":

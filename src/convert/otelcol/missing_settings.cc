@@ -88,6 +88,7 @@ constexpr MissingSettings formerly_missing[] = {
      "file_prefix_include_telemetry_type skip_ingesting_tagged_objects tag_object_after_ingestion"},
     {"receiver/filestats receiver/vcenter", "attributes"},
     {"receiver/hostmetrics", "metadata_collection_interval"},
+    {"receiver/httpcheck", "compression_params cookies"},
     {"receiver/nginx exporter/splunkhec", "cookies"},
     {"receiver/splunkhec", "ack"},
     {"processor/resourcedetection", "headers proxy_url"},

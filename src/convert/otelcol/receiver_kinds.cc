@@ -137,24 +137,31 @@ void reshape_solace(Settings settings) {
   }
 }
 
+void enable_cookies(Settings client) {
+  if (member_or_null(client.node(), "cookies").is_map())
+    client.at("cookies").set_default("enabled", "true");
+}
+
 void reshape_nginx(Settings settings) {
   settings.set_default("endpoint", "http://localhost:80/status");
-  if (member_or_null(settings.node(), "cookies").is_map())
-    settings.at("cookies").set_default("enabled", "true");
+  enable_cookies(settings);
 }
 
 void reshape_vcenter(Settings settings) { settings.set_default("max_query_metrics", "0"); }
 
 void reshape_fluent(Settings settings) { settings.rename("listenAddress", "endpoint"); }
 
+// Releases that lack the setting run with any value, so a wrong one is only a warning.
+void remove_unless_among(Settings settings, std::string_view name, std::string_view words) {
+  const std::string_view given = settings.node().text_of(name);
+  if (!contains(split(words, ' '), given) && !has_variable(given)) settings.remove(name);
+}
+
 void reshape_file_behaviors(Settings settings) {
   // Our receiver always rereads a truncated file from its beginning, so this value needs no
   // setting.
   if (settings.node().text_of("on_truncate") == "read_whole_file") settings.use_up("on_truncate");
-  // Releases that lack this setting run with any value, so a wrong one is only a warning.
-  const std::string_view given = settings.node().text_of("max_log_size_behavior");
-  if (given != "split" && given != "truncate" && !has_variable(given))
-    settings.remove("max_log_size_behavior");
+  remove_unless_among(settings, "max_log_size_behavior", "split truncate");
   // Record offsets are unknown in a transcoded file. Earlier releases accept this, so it is no
   // error.
   constexpr std::string_view verbatim[] = {"",         "utf-8",     "UTF-8",    "ascii",
@@ -180,7 +187,14 @@ void add_file_permissions(Settings settings) {
 }
 
 void reshape_httpcheck(Settings settings) {
-  settings.each("targets", [](Settings target) { target.rename("validations", "validation"); });
+  settings.each("targets", [](Settings target) {
+    target.rename("validations", "validation");
+    remove_unless_among(target, "compression",
+                        "none gzip zlib deflate snappy zstd snappy-framed lz4-framed");
+    if (member_or_null(target.node(), "compression_params").text_of("level").empty())
+      target.remove("compression_params");
+    enable_cookies(target);
+  });
   settings.rename("targets", "target");
 }
 

@@ -225,6 +225,8 @@ void fit_to_service(YamlNode& root, Diagnostics& diagnostics) {
       if (each->value.is_map()) rename_framed_compression(Settings(each->value));
   for (YamlMember* each : all_of_type(root, Section::exporter, "opensearch"))
     if (each->value.is_map()) Settings(each->value).if_given("http", rename_framed_compression);
+  for (YamlMember* each : all_of_type(root, Section::receiver, "httpcheck"))
+    if (each->value.is_map()) Settings(each->value).each("targets", rename_framed_compression);
   for (const char* type : {"debug", "logging"})
     for (YamlMember* each : all_of_type(root, Section::exporter, type))
       print_real_lines(root, each->value);

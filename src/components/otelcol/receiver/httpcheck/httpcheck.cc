@@ -1,4 +1,6 @@
 // otelcol.receiver.httpcheck requests URLs at an interval and reports how they answer.
+#include <deque>
+
 #include <fmt/format.h>
 
 #include "base/formats/url_credentials.h"
@@ -6,10 +8,12 @@
 #include "components/otelcol/receiver/httpcheck/catalog.h"
 #include "components/otelcol/receiver/httpcheck/validation.h"
 #include "components/otelcol/shared/arguments/client_arguments.h"
+#include "components/otelcol/shared/exporting/http_poster.h"
 #include "components/otelcol/shared/receiving/scraping_receiver.h"
 #include "components/otelcol/shared/receiving/switched_metrics_builder.h"
 #include "components/shared/exporter/side_by_side.h"
 #include "components/shared/shown_url.h"
+#include "net/http/body_codec.h"
 #include "net/http/client/exchange_trace.h"
 #include "net/http/client/http_client.h"
 #include "net/http/client/kept_body.h"
@@ -24,6 +28,9 @@ struct Target {
   std::map<std::string, Secret> headers;
   std::string body;
   bool auto_content_type = false;
+  CompressionName compression = {""};
+  std::optional<CompressionParameters> compression_params;
+  std::optional<CookiesArguments> cookies;
   Duration timeout = 30s;
   std::string proxy_url;
   std::optional<TlsClientArguments> tls;
@@ -41,6 +48,10 @@ struct Target {
         optional<&T::body>("body", "Body of the request.").hidden(),
         optional<&T::auto_content_type>("auto_content_type",
                                         "Whether to guess a missing Content-Type from the body."),
+        optional<&T::compression>(
+            "compression", "Compression of the body: gzip, zstd, snappy, zlib, deflate or none."),
+        block<&T::compression_params>("compression_params", "Settings of the compression."),
+        block<&T::cookies>("cookies", "Settings for cookies."),
         optional<&T::timeout>("timeout", "Timeout for a request; 0 means 30 seconds."),
         optional<&T::proxy_url>("proxy_url",
                                 "URL of the proxy; by default, the proxy in the environment.")
@@ -101,7 +112,8 @@ struct Arguments {
 struct Check {
   const Target* target = nullptr;
   std::string url;
-  std::unique_ptr<net::HttpClient> client;
+  std::unique_ptr<net::HttpClient> client = {};
+  CookieJar cookies = {};
 };
 
 struct Outcome {
@@ -187,7 +199,7 @@ class HttpChecker {
         identity_(identity_of(options)),
         start_(options.clock.wall()) {
     for (const Target& target : arguments_.targets)
-      for (std::string& url : target.urls()) checks_.push_back({&target, std::move(url), nullptr});
+      for (std::string& url : target.urls()) checks_.emplace_back(&target, std::move(url));
     // Measuring timings or TLS needs a new connection per check, so it is only done if enabled.
     is_traced_ = std::ranges::any_of(arguments_.switches.metrics, [](const auto& entry) {
       const auto& [name, given] = entry;
@@ -228,6 +240,8 @@ class HttpChecker {
       outcome->status = std::unexpected(response.error());
       co_return;
     }
+    if (check->target->cookies && check->target->cookies->enabled)
+      check->cookies.take(response->headers);
     outcome->status = response->status;
     outcome->verdicts = judge_body(body, check->target->validations);
   }
@@ -250,6 +264,16 @@ class HttpChecker {
     if (target.auto_content_type && !target.body.empty())
       request.headers.set("Content-Type", target.guessed_content_type());
     for (const auto& [name, secret] : target.headers) request.headers.set(name, secret.value);
+    check->cookies.add_to(request.headers);
+    CO_TRY(const std::string encoding,
+           HttpClientArguments{.compression = target.compression}.content_encoding());
+    std::string packed;
+    if (!encoding.empty() && request.headers.get("Content-Encoding").empty()) {
+      const int64_t level = target.compression_params ? target.compression_params->level : 0;
+      CO_TRY(packed, net::pack_body(encoding, request.body, static_cast<int>(level)));
+      request.body = packed;
+      request.headers.set("Content-Encoding", encoding);
+    }
     if (target.auth) {
       CO_TRY(co_await target.auth->authorize(
           request.headers, {.method = request.method, .url = request.url, .body = request.body},
@@ -262,7 +286,7 @@ class HttpChecker {
   const Arguments arguments_;
   const Identity identity_;
   const WallTime start_;
-  std::vector<Check> checks_;
+  std::deque<Check> checks_;
   bool is_traced_ = false;
 };
 
