@@ -1,5 +1,9 @@
 #include "components/otelcol/exporter/prometheus_endpoint/point_reader.h"
 
+#include <algorithm>
+#include <array>
+#include <ranges>
+
 #include "components/otelcol/exporter/prometheus_endpoint/point_values.h"
 #include "signals/otlp/batch_cost.h"
 #include "signals/otlp/pieces.h"
@@ -17,11 +21,30 @@ bool is_service_attribute(std::string_view key) {
   return key == "service.name" || key == "service.namespace" || key == "service.instance.id";
 }
 
-PackedLabels pack(const LabelMap& labels) {
+// Merges the maps without copying them. The earlier label stays if two have the same name.
+PackedLabels pack(const std::same_as<LabelMap> auto&... maps) {
+  std::array rests = {std::ranges::subrange(maps.begin(), maps.end())...};
+  const auto is_before = [](const auto& one, const auto& other) {
+    return !one.empty() && (other.empty() || one.front().first < other.front().first);
+  };
   PackedLabels packed;
-  for (const auto& [name, value] : labels) append_label(packed, name, value);
+  while (true) {
+    const auto next = std::ranges::min(rests, is_before);
+    if (next.empty()) break;
+    const auto& [name, value] = next.front();
+    append_label(packed, name, value);
+    for (auto& rest : rests)
+      if (!rest.empty() && rest.front().first == name) rest.advance(1);
+  }
   packed.shrink_to_fit();  // The labels are kept for as long as they are served.
   return packed;
+}
+
+size_t packed_bytes_of(const LabelMap& labels) {
+  constexpr size_t framing_bytes = 6;
+  size_t bytes = 0;
+  for (const auto& [name, value] : labels) bytes += framing_bytes + name.size() + value.size();
+  return bytes;
 }
 
 LabelMap identity_of(const otlp::Attributes& resource) {
@@ -54,11 +77,13 @@ class PointReader {
     of_resource_ = constant_;
     if (labelling_.has_resource_labels)
       of_resource_.merge(labels_of(attributes, labelling_.excludes_service_attributes));
+    const size_t resource_bytes = packed_bytes_of(of_resource_);
     const size_t before = pieces_;
     for (const auto& scope : resource.scopes) {
-      if (scope.read().items.empty() || !charge(identity)) continue;
+      if (scope.read().items.empty() || !budget_.add_bytes(packed_bytes_of(identity))) continue;
       of_scope_ = identity;
       if (labelling_.has_scope_labels) add_scope_labels(scope.read());
+      shared_bytes_ = resource_bytes + packed_bytes_of(of_scope_);
       for (const auto& metric : scope.read().items) add_metric(metric.read());
     }
     if (pieces_ > before) add_target_info(identity, attributes);
@@ -71,12 +96,6 @@ class PointReader {
   }
 
  private:
-  bool charge(const LabelMap& labels) {
-    if (budget_.is_exceeded()) return false;
-    for (const auto& [name, value] : labels) budget_.add_bytes(name.size() + value.size());
-    return !budget_.is_exceeded();
-  }
-
   // The values of attributes that get the same name are joined, as the specification says.
   LabelMap labels_of(const otlp::Attributes& attributes, bool skips_service = false) const {
     LabelMap labels;
@@ -137,8 +156,10 @@ class PointReader {
     ReadMetric made{.name = labelling_.naming.metric_name(metric.name, metric.unit, kind),
                     .help = std::string(metric.description),
                     .type = type};
+    // All points are charged first, or a metric that is refused would fill the page before.
+    budget_.add_bytes(data.points.size() * (shared_bytes_ + made.name.size()));
     for (const auto& point : data.points) {
-      if (!charge(of_resource_) || !charge(of_scope_)) return;
+      if (budget_.is_exceeded()) return;
       if (made.name.empty() || !add_point(point.read(), made)) ++read_.invalid;
       if (piece_bytes_ > piece_bytes_max + made.name.size() + made.help.size()) end_piece(made);
     }
@@ -154,12 +175,12 @@ class PointReader {
 
   template <class Point>
   bool add_point(const Point& point, ReadMetric& metric) {
-    // The earlier label stays if two have the same name.
-    LabelMap labels = of_resource_;
-    labels.merge(labels_of(point.attributes));
-    labels.insert(of_scope_.begin(), of_scope_.end());
-    if (labels.contains("") || (metric.type == MetricType::histogram && labels.contains("le")) ||
-        (metric.type == MetricType::summary && labels.contains("quantile"))) {
+    const LabelMap own = labels_of(point.attributes);
+    const auto has = [&](const std::string& name) {
+      return of_resource_.contains(name) || own.contains(name) || of_scope_.contains(name);
+    };
+    if (has("") || (metric.type == MetricType::histogram && has("le")) ||
+        (metric.type == MetricType::summary && has("quantile"))) {
       return false;
     }
     const bool is_gone = (point.flags & otlp::no_recorded_value) != 0;
@@ -168,7 +189,7 @@ class PointReader {
     if (metric.type != MetricType::counter) values->exemplar.reset();
     values->start_ns = point.start_time_unix_nano;
     values->time_ns = point.time_unix_nano;
-    metric.points.push_back({pack(labels), *std::move(values), is_gone});
+    metric.points.push_back({pack(of_resource_, own, of_scope_), *std::move(values), is_gone});
     budget_.add_bytes(sizeof(ReadMetric::Point));
     piece_bytes_ += sizeof(ReadMetric::Point) + metric.points.back().labels.size();
     return true;
@@ -180,8 +201,9 @@ class PointReader {
   size_t piece_bytes_ = 0;
   size_t pieces_ = 0;
   LabelMap constant_;
-  LabelMap of_resource_;  // The resource's labels, including the constant ones.
-  LabelMap of_scope_;     // The scope's labels, including `job` and `instance`.
+  LabelMap of_resource_;     // The resource's labels, including the constant ones.
+  LabelMap of_scope_;        // The scope's labels, including `job` and `instance`.
+  size_t shared_bytes_ = 0;  // Each point of the scope repeats this much of the two.
   ReadRequest read_;
 };
 

@@ -95,6 +95,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   explicit Input(const Options& options)
       : ExportedReceiver(options.global_id() + ".input"),
         metrics_(options.metrics),
+        logger_(options.logger),
         limits_(OutputLimits::of(options.services)),
         served_(options.clock, limits_, options.services.find<MemoryBudget>()),
         taken_(options.metrics.counter("otelcol_exporter_prometheus_endpoint_points_total",
@@ -138,6 +139,8 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         count_dropped("delta", read.deltas) + count_dropped("invalid", read.invalid) +
         count_dropped("type_conflict", points.type_conflict) +
         count_dropped("too_large", points.too_large) + count_dropped("page_full", points.page_full);
+    if (points.page_full > 0)
+      logger_.warn("new series are dropped, because the page or the memory is full");
     taken_.add(static_cast<double>(batch.items - std::min(dropped, batch.items)));
     return {};
   }
@@ -153,6 +156,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
   }
 
   MetricRegistry& metrics_;
+  const Logger logger_;
   const OutputLimits limits_;
   ServedSeries served_;
   Current<Labelling> labelling_;

@@ -126,6 +126,28 @@ TEST_CASE(
             .contains("Content-Encoding: gzip"));
 }
 
+TEST_CASE("a metric whose points repeat too much is refused before any of them is served") {
+  std::string name = "m";
+  std::string attributes = attribute("a", "");
+  SUBCASE("many small labels") {
+    for (int i = 0; i < 3000; ++i) attributes += "," + attribute(fmt::format("k{}", i), "");
+  }
+  SUBCASE("a long name") { name.resize(100'000, 'm'); }
+  std::string points = R"("asInt":"1")";
+  for (int i = 1; i < 5000; ++i) points += R"(},{"asInt":"1")";
+  const auto encoded = wire::otlp_from_json(
+      otlp::Signal::metrics,
+      fmt::format(R"({{"resourceMetrics":[{{"scopeMetrics":[{{"scope":{{"attributes":[{}]}},)"
+                  R"("metrics":[{}]}}]}}]}})",
+                  attributes, gauge(name, points)));
+  REQUIRE(encoded);
+  size_t pieces = 0;
+  CHECK_FALSE(exporter_prometheus_endpoint::read_points(
+      {.signal = otlp::Signal::metrics, .encoded = *encoded}, {}, otlp::RequestBudget(),
+      [&](const auto&) { ++pieces; }));
+  CHECK(pieces == 0);
+}
+
 TEST_CASE("a large page takes no new series while memory is short") {
   using namespace exporter_prometheus_endpoint;
   ManualClock clock;
