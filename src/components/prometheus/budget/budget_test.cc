@@ -22,6 +22,8 @@ struct PartCounter final : MetricsReceiver {
       series.insert(name_of(store, *sample.series));
       ++parts[std::string(store.label(*sample.series, "k"))][sample.timestamp_ms];
     }
+    for (const Exemplar& exemplar : batch.exemplars)
+      series.insert(name_of(store, *exemplar.series));
     return {};
   }
 
@@ -63,6 +65,19 @@ TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget lets no flood of buckets thr
     CHECK(passing("h_count h_sum") == (scrape < 2 ? "" : "h_count h_sum"));
     pass(20s);
   }
+}
+
+TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget drops the exemplars of refused series") {
+  const auto backend = std::make_shared<PartCounter>(store);
+  harness.variables().set("next", encapsulate<MetricsReceiver>(backend));
+  REQUIRE(update("max_series = 1").has_value());
+  const SeriesRef admitted = series_named(store, "a");
+  const SeriesRef refused = series_named(store, "b");
+  REQUIRE(send(*receiver_of(harness), store, time_ms, {{"a", 1}, {"b", 1}}).has_value());
+  backend->series.clear();
+  const Exemplar exemplars[] = {{admitted.get(), {}, 1, time_ms}, {refused.get(), {}, 1, time_ms}};
+  REQUIRE(receiver_of(harness)->receive({.samples = {}, .exemplars = exemplars}).has_value());
+  CHECK(backend->series == std::set<std::string>{"a"});
 }
 
 TEST_CASE("histograms from shards are whole at each timestamp, and never exceed a budget") {

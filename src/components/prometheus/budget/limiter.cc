@@ -231,6 +231,9 @@ bool Limiter::note_all(const MetricBatch& batch) {
   for (const auto& [series, time_ms, value] : batch.samples) note(*series, time_ms, value);
   for (const auto& [series, time_ms, histogram] : batch.histograms)
     note(*series, time_ms, histogram->sum);
+  // Remote write sends exemplars apart from their samples.
+  for (const Exemplar& exemplar : batch.exemplars)
+    all_fit = all_fit && !ledger_.is_refused(*exemplar.series);
   return all_fit;
 }
 
