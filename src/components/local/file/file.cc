@@ -60,24 +60,44 @@ constexpr Duration load_writer_wait_max = 5s;
 constexpr uintmax_t word_bytes_max = 4 << 10;
 constexpr uintmax_t secret_bytes_max = 1 << 20;
 
-// Tells whether a file may end within a token. Tokens are often read without `is_secret`, so a
-// single word counts as one too, and so does a last line such as "user:password".
-bool may_lack_rest(const Arguments& arguments) {
-  if (!is_being_written(arguments.filename)) return false;
-  std::error_code error;
-  const auto changed = std::filesystem::last_write_time(arguments.filename, error);
-  if (error || decltype(changed)::clock::now() - changed > secret_writer_wait_max) return false;
-  if (std::filesystem::file_size(arguments.filename, error) > secret_bytes_max) return false;
-  const std::string text = read_file(arguments.filename).value_or("");
-  if (text.empty() || text.ends_with('\n')) return false;
-  const bool is_json = text.starts_with('{') || text.starts_with('[');
-  const std::string_view last = std::string_view(text).substr(text.rfind('\n') + 1);
+// No text of this length is guessed, however it was cut.
+constexpr size_t guessable_bytes_max = 15;
+
+std::string_view last_line_of(std::string_view text) { return text.substr(text.rfind('\n') + 1); }
+bool is_json(std::string_view text) { return text.starts_with('{') || text.starts_with('['); }
+
+// Tokens are often read without `is_secret`, so a single word counts as one too, and so does a last
+// line such as "user:password".
+bool may_end_within_token(std::string_view text, bool is_secret) {
+  const std::string_view last = last_line_of(text);
+  if (last.empty()) return false;
   const bool is_word = last.size() <= word_bytes_max && last.find_first_of(" \t") == last.npos;
-  return arguments.is_secret ||
-         (is_word && !is_json && (last.size() == text.size() || last.contains(':')));
+  return is_secret ||
+         (is_word && !is_json(text) && (last.size() == text.size() || last.contains(':')));
+}
+
+// Tells whether a token seems to have shrunk to a beginning that anybody can guess.
+bool seems_cut(std::string_view text, std::string_view former, bool is_secret) {
+  return text.size() < former.size() && (is_secret || former.size() > guessable_bytes_max) &&
+         last_line_of(text).size() <= guessable_bytes_max && !is_json(text) &&
+         may_end_within_token(text, is_secret);
 }
 
 bool has_open_writer(const Arguments& arguments) { return is_being_written(arguments.filename); }
+
+bool is_open_within_token(const Arguments& arguments) {
+  std::error_code error;
+  return has_open_writer(arguments) &&
+         std::filesystem::file_size(arguments.filename, error) <= secret_bytes_max &&
+         may_end_within_token(read_file(arguments.filename).value_or(""), arguments.is_secret);
+}
+
+bool may_lack_rest(const Arguments& arguments) {
+  std::error_code error;
+  const auto changed = std::filesystem::last_write_time(arguments.filename, error);
+  return !error && decltype(changed)::clock::now() - changed <= secret_writer_wait_max &&
+         is_open_within_token(arguments);
+}
 
 Result<> check_frequency(const Arguments& arguments) {
   if (arguments.poll_frequency > Duration::zero()) return {};
@@ -98,6 +118,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   Task<Result<std::string>> read(std::string filename, FileSnapshotPointer files);
   void publish(std::string content);
   void notice(Result<std::string> content);
+  Task<> refuse_if_cut(Result<std::string>* content);
   std::pair<std::shared_ptr<const void>, FileSnapshotPointer> take_request();
   Task<bool> is_swapped(FileSnapshotPointer files);
   Task<bool> wait_while(FileTest holds, Arguments arguments, Duration wait_max, StopToken stop);
@@ -110,6 +131,7 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   Arguments arguments_;
   int updates_ = 0;
   size_t published_hash_ = 0;
+  std::string former_text_;  // The beginning of the last content that wasn't empty.
   bool is_readable_ = false;
   std::atomic<bool> is_poll_due_ = false;
   std::string behind_links_;
@@ -162,6 +184,7 @@ void File::publish(std::string content) {
   const auto now = std::chrono::floor<std::chrono::seconds>(clock().wall());
   last_accessed_.set(static_cast<double>(now.time_since_epoch().count()));
   published_hash_ = std::hash<std::string>()(content);
+  if (!content.empty()) former_text_ = content.substr(0, word_bytes_max);
   is_readable_ = true;
   set_exports({.content = {std::move(content), arguments_.is_secret}});
   report_healthy("read file");
@@ -176,6 +199,25 @@ void File::notice(Result<std::string> content) {
   }
   is_readable_ = false;
   logger().error("failed to read file", {{"path", arguments_.filename}, {"err", content.error()}});
+}
+
+// A shorter token may be a new one, so it is only refused with further evidence: its writer hasn't
+// finished, or it is the beginning of the former secret.
+Task<> File::refuse_if_cut(Result<std::string>* content) {
+  if (!*content || !seems_cut(**content, former_text_, arguments_.is_secret)) co_return;
+  const std::string_view text = **content;
+  const bool is_beginning = former_text_.starts_with(text);
+  if (is_beginning && trim(former_text_.substr(text.size(), 1)).empty()) co_return;
+  const bool is_open =
+      co_await run_blocking(options().executor.blocking(),
+                            [arguments = arguments_] { return has_open_writer(arguments); });
+  if (is_open || (is_beginning && arguments_.is_secret)) {
+    *content = fail("it seems to be cut off within a token; add a line end if it is complete");
+    report_unhealthy(content->error().message());
+  } else {
+    logger().warn("the file has become shorter and has no line end, so it may be cut off",
+                  {{"path", arguments_.filename}});
+  }
 }
 
 void File::read_again(std::shared_ptr<const void> hold, FileSnapshotPointer files) {
@@ -236,6 +278,11 @@ Task<Result<>> File::wait_for_writer_at_load(Arguments arguments) {
   const StopToken stop = LoadStop::of(options().services);
   if (arguments.is_secret)
     co_await wait_while(has_open_writer, arguments, load_writer_wait_max, stop);
+  if (!co_await run_blocking(options().executor.blocking(),
+                             [&] { return is_open_within_token(arguments); }))
+    co_return Result<>();
+  logger().warn("the file is open for writing and has no line end, so it may be cut off",
+                {{"path", arguments.filename}});
   if (!co_await wait_while(may_lack_rest, arguments, secret_writer_wait_max, stop))
     co_return fail(arguments.filename + " is still open for writing");
   co_return Result<>();
@@ -262,6 +309,7 @@ Task<> File::follow(StopToken stop) {
     auto content = co_await read(arguments_.filename, files);
     // After a swap during the reading, it is unknown which of the two files was read.
     if (is_polled && co_await is_swapped(files)) behind_links_.clear();
+    co_await refuse_if_cut(&content);
     if (updates != updates_) co_return;
     notice(std::move(content));
   }

@@ -86,6 +86,33 @@ TEST_CASE("local.file exports no secret of which only the beginning is written")
   CHECK(harness.wait_until([&] { return content_of(harness) == "two"; }));
 }
 
+TEST_CASE("local.file keeps a token whose writer has died or hangs within it") {
+  const TestFile file;
+  file.write("a-long-secret-token\n");
+  ComponentHarness harness(local_file);
+  std::ofstream writer(file.path + ".new");
+  bool is_secret = true;
+  SUBCASE("died") {
+    writer << "a-l";
+    writer.close();
+  }
+  SUBCASE("hangs") {
+    is_secret = false;
+    writer << "new" << std::flush;
+    std::filesystem::last_write_time(file.path + ".new",
+                                     std::filesystem::file_time_type::clock::now() - 1h);
+  }
+  REQUIRE(harness.update(file.arguments(fmt::format("is_secret = {}", is_secret))));
+  harness.start();
+  std::filesystem::rename(file.path + ".new", file.path);
+  CHECK(harness.wait_until([&] { return harness.health().message.contains("cut off"); }));
+  CHECK(content_of(harness) == "a-long-secret-token\n");
+
+  writer.close();
+  file.write("short");
+  CHECK(harness.wait_until([&] { return content_of(harness) == "short"; }));
+}
+
 TEST_CASE("local.file notices by polling what its detector can't see") {
   const TestFile file;
   file.write("one");
