@@ -65,21 +65,20 @@ uint64_t hash_of_pair(uint64_t first, uint64_t second) {
 }
 
 WayGraph::WayGraph(Directories directories) {
-  std::vector<std::vector<ComponentInfo>> lists;
   std::vector<Uses> all;
   for (const ComponentDirectory* directory : directories) {
-    for (const ComponentInfo& info : lists.emplace_back(components_within(*directory, "")))
+    for (ComponentInfo& info : components_within(*directory, ""))
       if (const auto values = directory->values_of(info.global_id()))
-        all.push_back(add(info, *values));
+        all.push_back(add(std::move(info), *values));
   }
   for (const Uses& uses : all) connect(uses);
 }
 
 // Arguments are hashed at once, since those of thousands of components take tens of megabytes.
-WayGraph::Uses WayGraph::add(const ComponentInfo& info, const ComponentValues& values) {
+WayGraph::Uses WayGraph::add(ComponentInfo info, const ComponentValues& values) {
   const std::string id = info.global_id();
   Stop& stop = stops_[id] = {cluster::string_key(id), cluster::string_key(info.name), info.role};
-  Uses uses{&stop, &info};
+  Uses uses{&stop, std::move(info.module_id), std::move(info.references_to)};
   const auto keep = [&](const CapsulePointer& capsule) {
     if (dynamic_cast<const SecretText*>(capsule.get()) == nullptr) uses.capsules.push_back(capsule);
   };
@@ -105,8 +104,8 @@ WayGraph::Uses WayGraph::add(const ComponentInfo& info, const ComponentValues& v
 // Targets are discovered at different times, so the discovery component stands for them.
 void WayGraph::connect(const Uses& uses) {
   Stop& stop = *uses.stop;
-  const std::string& module = uses.info->module_id;
-  for (const std::string& local : uses.info->references_to) {
+  const std::string& module = uses.module_id;
+  for (const std::string& local : uses.references) {
     const auto used = stops_.find(module.empty() ? local : module + "/" + local);
     if (used == stops_.end() || used->second.has_receiver) continue;
     link(used->second, stop);

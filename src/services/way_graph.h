@@ -49,11 +49,12 @@ class WayGraph {
   // What a component refers to can only be linked when all components are known.
   struct Uses {
     Stop* stop = nullptr;
-    const ComponentInfo* info = nullptr;
+    std::string module_id;
+    std::vector<std::string> references;
     std::vector<CapsulePointer> capsules = {};
   };
 
-  Uses add(const ComponentInfo& info, const ComponentValues& values);
+  Uses add(ComponentInfo info, const ComponentValues& values);
   void connect(const Uses& uses);
 
   Stops stops_;
