@@ -73,9 +73,12 @@ TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget drops the exemplars of refus
   REQUIRE(update("max_series = 1").has_value());
   const SeriesRef admitted = series_named(store, "a");
   const SeriesRef refused = series_named(store, "b");
+  const SeriesRef unknown = series_named(store, "c");
   REQUIRE(send(*receiver_of(harness), store, time_ms, {{"a", 1}, {"b", 1}}).has_value());
   backend->series.clear();
-  const Exemplar exemplars[] = {{admitted.get(), {}, 1, time_ms}, {refused.get(), {}, 1, time_ms}};
+  const Exemplar exemplars[] = {{admitted.get(), {}, 1, time_ms},
+                                {refused.get(), {}, 1, time_ms},
+                                {unknown.get(), {}, 1, time_ms}};
   REQUIRE(receiver_of(harness)->receive({.samples = {}, .exemplars = exemplars}).has_value());
   CHECK(backend->series == std::set<std::string>{"a"});
 }

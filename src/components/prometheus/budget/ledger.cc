@@ -190,6 +190,13 @@ bool Ledger::is_refused(const Series& series, int64_t time_ms) const {
           (entry.refused_ms != never_refused && time_ms <= entry.refused_ms));
 }
 
+bool Ledger::is_admitted(const Series& series) const {
+  if (series.slot() >= entries_.size()) return false;
+  const Entry& entry = entries_[series.slot()];
+  return entry.generation == series.generation() &&
+         (entry.standing == Standing::admitted || entry.standing == Standing::exempt);
+}
+
 std::vector<Sample> Ledger::note_way(const MetricBatch& batch, Way way, Way presumed,
                                      const MoveTest& has_moved) {
   last_way_ = way;

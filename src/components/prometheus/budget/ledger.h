@@ -71,6 +71,8 @@ class Ledger {
   // Tells whether a series is known to be refused at this time. All parts of a histogram are
   // admitted from the same timestamp on.
   bool is_refused(const Series& series, int64_t time_ms = INT64_MAX) const;
+  // Tells whether the series has had a sample that passed.
+  bool is_admitted(const Series& series) const;
   // note_way() records whether the batch's over-budget series are passed on or diverted. It returns
   // a staleness marker for each series that took the other route until now.
   enum class Way : uint8_t { none, passing, diverted };

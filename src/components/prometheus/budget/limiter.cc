@@ -36,6 +36,11 @@ bool has_arrived(const BatchFacts& facts) {
          (facts.previous_scrape_ms != 0 && gap_ms > facts.scrape_interval / 1ms * 3 / 2);
 }
 
+// An exemplar takes no place in a budget, so it may only follow a series that has one.
+void drop_stray_exemplars(std::vector<Exemplar>& exemplars, const Ledger& ledger) {
+  std::erase_if(exemplars, [&](const Exemplar& each) { return !ledger.is_admitted(*each.series); });
+}
+
 // The part of a batch that is within the budgets, or the part that is over them.
 struct BatchSide {
   void add(const MetricBatch& batch, const auto& belongs) {
@@ -175,6 +180,7 @@ Result<> Limiter::take(const MetricBatch& batch) {
   BatchSide within;
   BatchSide over;
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
+  drop_stray_exemplars(within.exemplars, ledger_);
   if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
   // An overflow total must not cover the time in which another node forwarded the series.
   std::vector<Sample> returned;
@@ -233,7 +239,7 @@ bool Limiter::note_all(const MetricBatch& batch) {
     note(*series, time_ms, histogram->sum);
   // Remote write sends exemplars apart from their samples.
   for (const Exemplar& exemplar : batch.exemplars)
-    all_fit = all_fit && !ledger_.is_refused(*exemplar.series);
+    all_fit = all_fit && (!is_enforced_ || ledger_.is_admitted(*exemplar.series));
   return all_fit;
 }
 
