@@ -16,6 +16,8 @@
 namespace alloy::kafka {
 namespace {
 
+constexpr size_t topic_name_bytes_max = 249;  // This is Kafka's own limit.
+
 // Owns an object of the library and frees it in the end.
 template <class T>
 using Owned = std::unique_ptr<T, void (*)(T*)>;
@@ -72,7 +74,6 @@ Result<> accept_name(rd_kafka_conf_t* configuration) {
 
 // Each partition gets a copy of its topic's name, so a small answer could fill the memory.
 Result<> check_size(const rd_kafka_metadata_topic& topic, size_t partitions_before) {
-  constexpr size_t topic_name_bytes_max = 249;  // This is Kafka's own limit.
   constexpr uint64_t partitions_max = 4'194'304;
   constexpr uint64_t bytes_per_partition = 1024;
   const uint64_t room =
@@ -284,7 +285,8 @@ void Reader::take_commits(rd_kafka_event_t* event, ClusterState& state) {
     if (group == state.groups.end() || partitions == nullptr) continue;
     for (int k = 0; k < partitions->cnt; ++k) {
       const rd_kafka_topic_partition_t& item = partitions->elems[k];
-      if (item.err == RD_KAFKA_RESP_ERR_NO_ERROR && item.offset >= 0)
+      if (item.err == RD_KAFKA_RESP_ERR_NO_ERROR && item.offset >= 0 &&
+          std::string_view(item.topic).size() <= topic_name_bytes_max)
         group->second.committed[{item.topic, item.partition}] = item.offset;
     }
   }
