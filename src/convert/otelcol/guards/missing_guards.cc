@@ -268,10 +268,9 @@ struct ServerReview {
           "a reference for its section is empty, or erased by the last key of a "
           "later source; {}",
           advice);
-    if (!sources.has_empty_source || !own.empty() || !server.name.starts_with("receiver/") ||
-        !find_field(server.schema, nullptr, "auth"))
+    if (!sources.has_empty_source || !own.empty() || !server.name.starts_with("receiver/"))
       return "";
-    if (!idle_authenticator.empty())
+    if (!idle_authenticator.empty() && find_field(server.schema, nullptr, "auth"))
       return fmt::format("a source is empty and nothing uses {}; {}", idle_authenticator, advice);
     // Nothing tells this from an optional source that is rightly empty, which has to keep working.
     sources.diagnostics.add(
