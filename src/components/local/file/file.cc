@@ -77,9 +77,10 @@ bool may_end_within_token(std::string_view text, bool is_secret) {
 }
 
 // Tells whether a token seems to have shrunk to a beginning that anybody can guess.
-bool seems_cut(std::string_view text, std::string_view former, bool is_secret) {
-  return text.size() < former.size() && (is_secret || former.size() > guessable_bytes_max) &&
-         last_line_of(text).size() <= guessable_bytes_max && !is_json(text) &&
+bool seems_cut(std::string_view text, size_t former_bytes, bool is_secret) {
+  const std::string_view token = text.substr(text.find_last_of("\n:") + 1);
+  return text.size() < former_bytes && (is_secret || former_bytes > guessable_bytes_max) &&
+         token.size() <= guessable_bytes_max && !is_json(text) &&
          may_end_within_token(text, is_secret);
 }
 
@@ -131,7 +132,9 @@ class File final : public AwaitingComponentWith<Arguments, Exports>, public Read
   Arguments arguments_;
   int updates_ = 0;
   size_t published_hash_ = 0;
-  std::string former_text_;  // The beginning of the last content that wasn't empty.
+  // These are the beginning and the size of the last content that wasn't empty.
+  std::string former_text_;
+  size_t former_bytes_ = 0;
   bool is_readable_ = false;
   std::atomic<bool> is_poll_due_ = false;
   std::string behind_links_;
@@ -156,8 +159,11 @@ Task<Result<>> File::update(Arguments arguments) {
     CO_TRY(co_await wait_for_writer_at_load(arguments));
     CO_TRY(content, co_await read(arguments.filename, files_of_load(options().host)));
   }
+  Result<std::string> checked = std::move(content);
+  if (arguments.filename == arguments_.filename && arguments.is_secret == arguments_.is_secret)
+    co_await refuse_if_cut(&checked);
   arguments_ = std::move(arguments);
-  publish(std::move(content));
+  checked ? publish(*std::move(checked)) : notice(std::move(checked));
   ++updates_;
   is_poll_due_ = true;
   changed_.notify();
@@ -184,7 +190,10 @@ void File::publish(std::string content) {
   const auto now = std::chrono::floor<std::chrono::seconds>(clock().wall());
   last_accessed_.set(static_cast<double>(now.time_since_epoch().count()));
   published_hash_ = std::hash<std::string>()(content);
-  if (!content.empty()) former_text_ = content.substr(0, word_bytes_max);
+  if (!content.empty()) {
+    former_text_ = content.substr(0, word_bytes_max);
+    former_bytes_ = content.size();
+  }
   is_readable_ = true;
   set_exports({.content = {std::move(content), arguments_.is_secret}});
   report_healthy("read file");
@@ -198,22 +207,23 @@ void File::notice(Result<std::string> content) {
     return;
   }
   is_readable_ = false;
+  report_unhealthy(content.error().message());
   logger().error("failed to read file", {{"path", arguments_.filename}, {"err", content.error()}});
 }
 
 // A shorter token may be a new one, so it is only refused with further evidence: its writer hasn't
 // finished, or it is the beginning of the former secret.
 Task<> File::refuse_if_cut(Result<std::string>* content) {
-  if (!*content || !seems_cut(**content, former_text_, arguments_.is_secret)) co_return;
+  if (!*content || !seems_cut(**content, former_bytes_, arguments_.is_secret)) co_return;
   const std::string_view text = **content;
-  const bool is_beginning = former_text_.starts_with(text);
-  if (is_beginning && trim(former_text_.substr(text.size(), 1)).empty()) co_return;
+  const bool is_beginning = text.size() < former_text_.size() && former_text_.starts_with(text);
+  // Whole lines may be taken away, as when a token is revoked.
+  if (is_beginning && trim(former_text_.substr(text.size(), 1), "\r\n").empty()) co_return;
   const bool is_open =
       co_await run_blocking(options().executor.blocking(),
                             [arguments = arguments_] { return has_open_writer(arguments); });
   if (is_open || (is_beginning && arguments_.is_secret)) {
     *content = fail("it seems to be cut off within a token; add a line end if it is complete");
-    report_unhealthy(content->error().message());
   } else {
     logger().warn("the file has become shorter and has no line end, so it may be cut off",
                   {{"path", arguments_.filename}});

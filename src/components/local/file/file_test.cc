@@ -106,6 +106,8 @@ TEST_CASE("local.file keeps a token whose writer has died or hangs within it") {
   harness.start();
   std::filesystem::rename(file.path + ".new", file.path);
   CHECK(harness.wait_until([&] { return harness.health().message.contains("cut off"); }));
+  REQUIRE(harness.update(
+      file.arguments(fmt::format("is_secret = {}\npoll_frequency = \"1h\"", is_secret))));
   CHECK(content_of(harness) == "a-long-secret-token\n");
 
   writer.close();
