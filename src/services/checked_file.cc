@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/file.h"
+#include "base/memory/memory_share.h"
 #include "base/system/private_storage.h"
 
 namespace alloy {
@@ -19,7 +20,7 @@ std::string checked_line(std::string_view kind, std::string_view content) {
 }  // namespace
 
 Result<std::string> CheckedFile::read() const {
-  auto whole = read_file(path, SIZE_MAX / 2);
+  auto whole = read_file(path, bytes_of_share({.bytes_max = SIZE_MAX / 2}));
   if (!whole && whole.error().kind() == ErrorKind::not_found) return std::string();
   TRY(std::string content, std::move(whole));
   const std::string line = content.substr(0, checked_line(kind, "").size());

@@ -137,6 +137,16 @@ class StandingMemory(Story):
         self.assertGreater(alloy.metric_sum("alloy_prometheus_aggregate_dropped_samples_total"), 0)
         self.check_peak(alloy)
 
+    def test_state_that_was_stored_under_a_higher_limit_is_not_read(self):
+        storage = self.folder / "storage"
+        storage.mkdir()
+        for name, size in (("alloy_cost", LIMIT - (1 << 20)), ("feeds", 4 * LIMIT), ("alloy_copies", 4 * LIMIT)):
+            with (storage / name).open("wb") as file:
+                file.truncate(size)
+        alloy = self.enter(Alloy(self.folder, "", wrap=["env", f"GOMEMLIMIT={LIMIT}"]))
+        eventually(lambda: "alloy_cost is too large for the memory limit" in alloy.log())
+        self.assertLess(peak_bytes(alloy.child.pid), LIMIT / 2)
+
     def test_a_list_that_relabelling_multiplies_is_refused(self):
         group = {"targets": [f"h{i}:80" for i in range(100_000)], "labels": {f"__meta_tag_l{i}": f"value-{i}" for i in range(20)}}
         server = self.enter(Page(json.dumps([group]), "application/json"))

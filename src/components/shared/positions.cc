@@ -142,10 +142,11 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
                                                            outgoing::StoredData* stored) {
   Positions positions;
   auto text = read_file(path, file_bytes_max);
-  if (!text && text.error().kind() != ErrorKind::not_found)
+  const bool is_too_large = !text && text.error().kind() == ErrorKind::full;
+  if (!text && !is_too_large && text.error().kind() != ErrorKind::not_found)
     return std::unexpected(std::move(text).error());
-  if (text) {
-    auto parsed = parse_positions(*text);
+  if (text || is_too_large) {
+    auto parsed = text ? parse_positions(*text) : std::unexpected(text.error());
     if (!parsed) {
       // The damaged file is renamed, so that it can be repaired but doesn't make every start fail.
       const bool is_moved = std::rename(path.c_str(), (path + ".damaged").c_str()) == 0;

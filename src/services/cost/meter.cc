@@ -254,8 +254,12 @@ Task<> Meter::resume(const std::string& storage_path, AnyExecutor blocking, Logg
   const CheckedFile file{storage_path + "/alloy_cost", file_kind};
   // If the storage folder can't be read, other code reports that.
   if (std::error_code ignored; std::filesystem::exists(file.path, ignored)) {
-    Result<std::string> saved = file.read();
-    if (saved && !restore(*saved)) saved = fail(file.path + " is too large for the memory limit");
+    // The limit may have been lowered, and restoring takes about twice the file's size.
+    const bool fits =
+        std::filesystem::file_size(file.path, ignored) <= bytes_of_share({.parts = 3});
+    Result<std::string> saved = fits ? file.read() : std::string();
+    if (!fits || (saved && !restore(*saved)))
+      saved = fail(file.path + " is too large for the memory limit");
     if (!saved) logger.warn("the page Cost counts anew", {{"err", saved.error()}});
     if (!is_counting_) std::filesystem::remove(file.path, ignored);
   }

@@ -11,6 +11,7 @@
 #include <xxhash.h>
 
 #include "base/file.h"
+#include "base/memory/memory_share.h"
 #include "base/system/private_storage.h"
 
 namespace alloy::file_tail {
@@ -26,9 +27,23 @@ uint64_t hash(std::string_view text) { return XXH3_64bits(text.data(), text.size
 
 }  // namespace
 
+// The positions still tell how far each log was read, so such a file only fails one start.
+static Result<> set_aside_if_unusable(const std::string& path) {
+  constexpr uint64_t marks_bytes_max = 1 << 30;
+  std::error_code error;
+  const uintmax_t bytes = std::filesystem::file_size(path, error);
+  if (error ? error != std::errc::is_a_directory
+            : bytes <= bytes_of_share({.bytes_max = marks_bytes_max}))
+    return {};
+  std::filesystem::rename(path, path + ".damaged", error);
+  return fail(path + " is a folder, or too large for the memory" +
+              (error ? "" : "; it is renamed to .damaged, so the next start has none"));
+}
+
 Result<std::unique_ptr<ReadMarks>> ReadMarks::open(const std::string& path,
                                                    std::optional<uint64_t> positions_text,
                                                    uint64_t boot) {
+  TRY(set_aside_if_unusable(path));
   Descriptor file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!file) return std::unexpected(Error::from_errno("open " + path));
   ::flock(file.get(), LOCK_SH | LOCK_NB);

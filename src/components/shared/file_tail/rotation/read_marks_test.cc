@@ -120,6 +120,19 @@ TEST_CASE("a file that holds something else becomes an empty one") {
   CHECK((*marks)->add({"/a", "{}"}, {1, 2}, {}, 3));
 }
 
+TEST_CASE("read marks that can't be used are set aside, and only fail once") {
+  const MarksFolder folder;
+  const std::string path = folder.path + "/marks";
+  SUBCASE("a folder") { std::filesystem::create_directory(path); }
+  SUBCASE("a huge file") {
+    std::ofstream(path) << "x";
+    std::filesystem::resize_file(path, uintmax_t{3} << 30);
+  }
+  CHECK_FALSE(ReadMarks::open(path));
+  CHECK(std::filesystem::exists(path + ".damaged"));
+  CHECK(ReadMarks::open(path));
+}
+
 TEST_CASE("the head of a file tells it from others while it grows") {
   const MarksFolder folder;
   const std::string path = folder.path + "/a";
