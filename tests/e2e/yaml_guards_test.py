@@ -1,4 +1,5 @@
 """Each command that runs a Collector's file has the same rules for guards that are cut off or hollow."""
+import base64
 import json
 import signal
 import subprocess
@@ -55,6 +56,40 @@ class References(OtelStory):
             shown = http(f"http://{self.address}/-/reload", method="POST")[1]
             self.assertIn('unsupported action "${file:', shown)
             self.assertNotIn(value.lower(), shown.lower())
+
+    def test_the_first_letters_that_a_dead_writer_leaves_in_a_referenced_file_are_no_token(self):
+        token = self.folder / "token"
+        for setting, start in (("token", ""), ("tokens", "- ")):
+            with self.subTest(setting):
+                token.write_text(start + "a-token-that-is-long-enough\n")
+                text = SERVICE + self.receiver + GUARD + TOKEN.replace(" token:", f" {setting}:") + f"${{file:{token}}}\n"
+                self.start(text)
+                token.write_text(start + "a")
+                self.reload(text)
+                self.assertFalse(self.accepts("a"))
+                self.assertIn("may be cut off", self.program.log())
+                self.assertEqual(self.program.stop(), 0)
+                self.start(text)
+                self.assertFalse(self.accepts("a"))
+                token.write_text(start + "shorter-one")
+                self.reload(text)
+                self.assertTrue(self.accepts("shorter-one"))
+                self.assertEqual(self.program.stop(), 0)
+
+    def test_the_first_letters_that_a_dead_writer_leaves_in_an_htpasswd_file_are_no_password(self):
+        def accepts(login):
+            headers = {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(login).decode()}
+            return eventually(lambda: http(f"http://127.0.0.1:{self.port}/v1/logs", method="POST", headers=headers)[0]) != 401
+
+        users = self.folder / "users"
+        users.write_text("u:a-password-that-is-long\n")
+        self.start((SERVICE + self.receiver + GUARD).replace("bearertokenauth", "basicauth")
+                   + f"extensions: {{basicauth: {{htpasswd: {{file: {users}}}}}}}\n")
+        self.assertTrue(accepts(b"u:a-password-that-is-long"))
+        users.write_text("u:a")
+        self.assertFalse(accepts(b"u:a"))
+        users.write_text("u:a\n")
+        self.assertTrue(accepts(b"u:a"))
 
     def test_the_beginning_of_a_token_in_a_file_that_stays_open_does_not_become_valid(self):
         token = self.folder / "token"

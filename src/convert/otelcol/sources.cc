@@ -169,6 +169,7 @@ class References {
         diagnostics_(merged.diagnostics),
         replacements_(merged.replacements),
         texts_(merged.texts),
+        unended_lines_(merged.unended_lines),
         former_guards_(merged.former_guards),
         hollow_lines_(merged.hollow_lines) {}
 
@@ -211,6 +212,7 @@ class References {
   static constexpr size_t depth_max = 10;
   static constexpr size_t count_max = 10'000;
   static constexpr size_t bytes_max = 64 << 20;
+  static constexpr size_t unended_line_bytes_max = 256;
   // The translation makes several copies of the tree.
   static size_t tree_bytes_max() {
     constexpr size_t tree_bytes_min = 32 << 20;
@@ -379,6 +381,9 @@ class References {
     const std::string_view spelled = written.find("${") < written.find(":-") ? written : location;
     const std::string_view name = has_name ? spelled.substr(0, spelled.find(":-")) : "...";
     replacements_.push_back({fmt::format("${{{}}}", name), std::string(trim(*text)), line});
+    const std::string_view last = trim(std::string_view(*text).substr(text->rfind('\n') + 1));
+    if (scheme == "file" && !last.empty() && last.size() <= unended_line_bytes_max)
+      unended_lines_.emplace(last, replacements_.back().reference);
     return *std::move(text);
   }
 
@@ -386,6 +391,7 @@ class References {
   Diagnostics& diagnostics_;
   std::vector<Replacement>& replacements_;
   std::vector<ConfigText>& texts_;
+  std::map<std::string, std::string>& unended_lines_;
   KnownGuards& former_guards_;
   HollowLines& hollow_lines_;
   KeyPath path_;

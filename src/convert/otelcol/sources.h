@@ -74,6 +74,8 @@ struct MergedSources {
   ReferenceIndex pieces;
   std::string shown_texts;  // All texts passed to forget_values_in().
   bool has_empty_source = false;
+  // The short last lines of referenced files that have no line end, each with its file's name.
+  std::map<std::string, std::string> unended_lines;
   std::vector<ConfigText> texts;  // The sources and the referenced files.
   // The guards that a later source has erased. The caller adds those of the last load.
   KnownGuards former_guards;

@@ -12,6 +12,8 @@
 #include "base/text.h"
 #include "convert/otelcol/guards/hollow_credentials.h"
 #include "schema/find_field.h"
+#include "text/cut_credential.h"
+#include "text/number_text.h"
 
 namespace alloy::convert::otelcol {
 namespace {
@@ -195,18 +197,27 @@ struct ServerReview {
     if (!is_empty) guards[name] = bytes;
     if (former == sources.former_guards.end() || bytes >= former->second) return;
     if (is_empty) guards[name] = former->second;
-    for (const ConfigText& text : sources.texts) {
+    const auto refuse = [&](std::string_view file, const auto& is_cut) {
       HollowLines cut;
       for (const std::string_view line : split(credentials, '\n'))
-        if (!line.empty() && text.unended_line.ends_with(line)) cut.emplace(line, HollowPart::all);
-      if (!drop_hollow_credentials(block.draft, cut)) continue;
+        if (!line.empty() && is_cut(line)) cut.emplace(line, HollowPart::all);
+      if (!drop_hollow_credentials(block.draft, cut)) return;
       guards[name] = former->second;
       sources.diagnostics.add(
           Severity::warning,
           fmt::format("{} refuses a credential that has become shorter, because {} "
                       "may be cut off within it; add a line end",
-                      block.name, text.name),
+                      block.name, file),
           block.settings.line);
+    };
+    for (const ConfigText& text : sources.texts)
+      refuse(text.name, [&](std::string_view line) { return text.unended_line.ends_with(line); });
+    const auto former_bytes = static_cast<size_t>(parse_integer(former->second).value_or(0));
+    for (const auto& [end, file] : sources.unended_lines) {
+      refuse(file, [&](std::string_view line) {
+        return (end.ends_with(line) || line.ends_with(end)) &&
+               has_shrunk_to_guessable(line, former_bytes, credentials.size());
+      });
     }
   }
 

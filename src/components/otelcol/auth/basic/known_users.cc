@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "components/otelcol/auth/basic/password_file.h"
 #include "services/http/basic_auth.h"
+#include "text/cut_credential.h"
 #include "text/digest.h"
 
 namespace alloy::otelcol::auth_basic {
@@ -15,6 +16,17 @@ KnownUsers::KnownUsers(Sources sources, Logger logger)
     : sources_(std::move(sources)), logger_(std::move(logger)) {
   const MutexLock lock(mutex_);
   read_if_changed();
+}
+
+void KnownUsers::drop_cut_line(std::string& text) const {
+  const size_t last = text.rfind('\n') + 1;
+  const bool has_shrunk = has_shrunk_to_guessable(text.substr(last), whole_bytes_, text.size());
+  if (has_shrunk)
+    logger_.warn("the last line of the htpasswd file seems cut off; add a line end if it isn't");
+  if (is_cut_ || has_shrunk)
+    text.resize(last);
+  else if (!text.empty())
+    whole_bytes_ = text.size();
 }
 
 void KnownUsers::read_if_changed() const {
@@ -29,7 +41,7 @@ void KnownUsers::read_if_changed() const {
   // A half-written last line is ignored, or the beginning of a password would be accepted.
   is_cut_ = text && !text->empty() && !text->ends_with('\n') &&
             (had_writer || is_being_written(sources_.file));
-  if (is_cut_) text->resize(text->rfind('\n') + 1);
+  if (text) drop_cut_line(*text);
   version_ = text ? std::optional(version) : std::nullopt;
   if (!text) logger_.warn("the users of the htpasswd file are refused", {{"err", text.error()}});
   hashes_ = parse_htpasswd(text.value_or("") + "\n" + sources_.lines);

@@ -40,12 +40,14 @@ class KnownUsers {
 
   Entry entry_of(const std::string& username) const REQUIRES(mutex_);
   void read_if_changed() const REQUIRES(mutex_);
+  void drop_cut_line(std::string& text) const REQUIRES(mutex_);
 
   const Sources sources_;
   const Logger logger_;
   mutable Mutex mutex_;
   mutable std::optional<FileVersion> version_ GUARDED_BY(mutex_);
   mutable bool is_cut_ GUARDED_BY(mutex_) = false;  // The file's last line was still being written.
+  mutable size_t whole_bytes_ GUARDED_BY(mutex_) = 0;  // Its size when it last seemed complete.
   mutable std::map<std::string, std::string> hashes_ GUARDED_BY(mutex_);
   mutable std::string decoy_ GUARDED_BY(mutex_);
   // For each user, a quick digest of the hash and the password that has matched it.
