@@ -58,8 +58,9 @@ std::string announce_patterns(std::string_view pattern, int count) {
   std::vector<RuleArguments> rules;
   rules.reserve(static_cast<size_t>(count));
   for (int i = 0; i < count; ++i) {
-    rules.push_back(
-        {.match = fmt::format("{{__name__=~`{}{}`}}", pattern, i), .by = {}, .without = {{"pod"}}});
+    rules.push_back({.match = fmt::format(R"({{__name__=~"{}{}"}})", pattern, i),
+                     .by = {},
+                     .without = {{"pod"}}});
   }
   OtherRules node;
   node.set_own(rules, 1000);
@@ -67,16 +68,17 @@ std::string announce_patterns(std::string_view pattern, int count) {
 }
 
 TEST_CASE("the patterns of another member share a budget, and are only refused once") {
-  const MemberDescriptions members = {{"costly", announce_patterns(R"(\pL{100})", 5000)},
-                                      {"usual", announce_patterns("(a|b)_.+_total_", 2000)}};
+  const std::string costly = announce_patterns(R"(\\pL{100})", 5000);
+  const std::string usual = announce_patterns("(a|b)_.+_total_", 2000);
+  const MemberDescriptions members = {{"costly", costly}, {"usual", usual}};
   OtherRules node = with_rule_since(1000);
   node.follow(members, 2000);
-  CHECK_FALSE(node.take_refusal().empty());
+  CHECK(node.take_refusal().contains("more than"));
   node.follow(members, 3000);
   CHECK(node.take_refusal().empty());
   REQUIRE(node.list(3000).size() == 1);
   CHECK(node.list(3000)[0].rules.size() == 2000);
-  node.follow({{"usual", members.at("usual")}}, 4000);
+  node.follow({{"usual", usual}}, 4000);
   CHECK(node.describe() == with_rule_since(1000).describe());
 }
 
