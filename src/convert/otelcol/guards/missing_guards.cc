@@ -9,10 +9,10 @@
 
 #include "base/ascii.h"
 #include "base/contains.h"
+#include "base/formats/cut_credential.h"
 #include "base/text.h"
 #include "convert/otelcol/guards/hollow_credentials.h"
 #include "schema/find_field.h"
-#include "text/cut_credential.h"
 #include "text/number_text.h"
 
 namespace alloy::convert::otelcol {

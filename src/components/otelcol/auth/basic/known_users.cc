@@ -3,11 +3,11 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/formats/cut_credential.h"
 #include "base/linux/file_info.h"
 #include "base/text.h"
 #include "components/otelcol/auth/basic/password_file.h"
 #include "services/http/basic_auth.h"
-#include "text/cut_credential.h"
 #include "text/digest.h"
 
 namespace alloy::otelcol::auth_basic {
