@@ -2,14 +2,6 @@
 #include "components/prometheus/aggregate/aggregator.h"
 
 namespace alloy::prometheus::aggregate {
-namespace {
-
-// New series leave this much memory for the buckets that known histograms will gain.
-size_t growth_bytes(const MemoryBudget& memory, const Table& table) {
-  return std::min<uint64_t>(table.bucket_bytes(), memory.limit() / 16);
-}
-
-}  // namespace
 
 // Capacity is checked once per batch, so that a histogram is never only partly admitted.
 void Aggregator::begin_batch() {
@@ -19,9 +11,7 @@ void Aggregator::begin_batch() {
 }
 
 size_t Aggregator::room() {
-  if (memory_ != nullptr && (memory_->is_at_least(MemoryLevel::high) ||
-                             memory_->room() <= closing_bytes() + growth_bytes(*memory_, table_)))
-    return 0;
+  if (memory_ != nullptr && (memory_->is_at_least(MemoryLevel::high) || !can_close())) return 0;
   return inputs_max_ - std::min(inputs_max_, table_.inputs_count());
 }
 
@@ -31,9 +21,8 @@ bool Aggregator::admits_buckets(InputNumber input, const Buckets& histogram) {
   if (has_room_ || memory_ == nullptr) return true;
   const Buckets* const kept = table_.histogram_of(input);
   if (kept != nullptr && histogram.size() <= kept->size()) return true;
-  // With few histograms little is left free, and one batch of new series could take all of it.
-  return !memory_->is_at_least(MemoryLevel::full) &&
-         can_close(memory_->limit() / 16 - growth_bytes(*memory_, table_));
+  // New series are admitted until memory is short, so known ones may go a little further.
+  return !memory_->is_at_least(MemoryLevel::full) && can_close(memory_->limit() / 16);
 }
 
 // The last histograms that are admitted may exceed the series limit, so that they stay whole.
