@@ -71,9 +71,9 @@ class References(OtelStory):
                 self.assertEqual(self.program.stop(), 0)
                 self.start(text)
                 self.assertFalse(self.accepts("a"))
-                token.write_text(start + "shorter-one")
+                token.write_text(start + "shorter-one:a")
                 self.reload(text)
-                self.assertTrue(self.accepts("shorter-one"))
+                self.assertTrue(self.accepts("shorter-one:a"))
                 self.assertEqual(self.program.stop(), 0)
 
     def test_the_first_letters_that_a_dead_writer_leaves_in_an_htpasswd_file_are_no_password(self):
@@ -87,6 +87,11 @@ class References(OtelStory):
                    + f"extensions: {{basicauth: {{htpasswd: {{file: {users}}}}}}}\n")
         self.assertTrue(accepts(b"u:a-password-that-is-long"))
         users.write_text("u:a")
+        self.assertFalse(accepts(b"u:a"))
+        with users.open("wb", buffering=0) as file:
+            file.write(b"v:other\n")
+            self.assertTrue(accepts(b"v:other"))
+            file.write(b"u:a")
         self.assertFalse(accepts(b"u:a"))
         users.write_text("u:a\n")
         self.assertTrue(accepts(b"u:a"))

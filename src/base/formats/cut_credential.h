@@ -8,9 +8,9 @@ namespace alloy {
 // Secrets often lack a line end, and a new one may be shorter. But nobody replaces a long one by a
 // few letters that anybody can guess. The sizes are those of all credentials, before and now.
 inline bool has_shrunk_to_guessable(std::string_view unended_line, size_t former_bytes,
-                                    size_t bytes) {
+                                    size_t bytes, bool has_user) {
   constexpr size_t safe_bytes_min = 8;
-  const std::string_view password = unended_line.substr(unended_line.rfind(':') + 1);
+  const std::string_view password = unended_line.substr(has_user ? unended_line.find(':') + 1 : 0);
   return !unended_line.empty() && password.size() < safe_bytes_min &&
          bytes + safe_bytes_min <= former_bytes;
 }

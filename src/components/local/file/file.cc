@@ -60,7 +60,7 @@ constexpr Duration load_writer_wait_max = 5s;
 constexpr uintmax_t word_bytes_max = 4 << 10;
 constexpr uintmax_t secret_bytes_max = 1 << 20;
 
-// No text of this length is guessed, however it was cut.
+// Nobody guesses the beginning of a token that is longer than this.
 constexpr size_t guessable_bytes_max = 15;
 
 std::string_view last_line_of(std::string_view text) { return text.substr(text.rfind('\n') + 1); }

@@ -216,7 +216,8 @@ struct ServerReview {
     for (const auto& [end, file] : sources.unended_lines) {
       refuse(file, [&](std::string_view line) {
         return (end.ends_with(line) || line.ends_with(end)) &&
-               has_shrunk_to_guessable(line, former_bytes, credentials.size());
+               has_shrunk_to_guessable(line, former_bytes, credentials.size(),
+                                       block.draft.has("htpasswd"));
       });
     }
   }

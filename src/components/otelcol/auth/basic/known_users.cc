@@ -20,12 +20,13 @@ KnownUsers::KnownUsers(Sources sources, Logger logger)
 
 void KnownUsers::drop_cut_line(std::string& text) const {
   const size_t last = text.rfind('\n') + 1;
-  const bool has_shrunk = has_shrunk_to_guessable(text.substr(last), whole_bytes_, text.size());
+  const bool has_shrunk =
+      has_shrunk_to_guessable(text.substr(last), whole_bytes_, text.size(), /*has_user=*/true);
   if (has_shrunk)
     logger_.warn("the last line of the htpasswd file seems cut off; add a line end if it isn't");
   if (is_cut_ || has_shrunk)
     text.resize(last);
-  else if (!text.empty())
+  else if (text.size() > whole_bytes_ || (!text.empty() && !is_being_written(sources_.file)))
     whole_bytes_ = text.size();
 }
 
