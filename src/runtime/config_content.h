@@ -1,4 +1,4 @@
-// Turns the texts of a configuration into the content of its outermost module.
+// Turns the texts of a configuration or a module into the content of a module.
 #pragma once
 
 #include "runtime/config_source.h"
@@ -6,6 +6,9 @@
 #include "syntax/diagnostics.h"
 
 namespace alloy::runtime {
+
+// Returns the tree or the errors of each file, or one error if the trees together are too large.
+Result<std::vector<syntax::Diagnosed<syntax::FilePointer>>> parse_files(const ConfigSource& source);
 
 // Parses all files, and reports the errors of all of them together.
 syntax::Diagnosed<ModuleContent> parse_content(const ConfigSource& source);

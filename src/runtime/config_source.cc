@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "base/linux/file_info.h"
+#include "base/memory/memory_share.h"
 #include "runtime/testing/test_files.h"
 #include "text/digest.h"
 
@@ -39,6 +40,27 @@ std::string without_mark(std::string text) {
 bool is_regular(const syntax::SourcePointer& source) {
   std::error_code ignored;
   return fs::is_regular_file(source->name, ignored);
+}
+
+// The watcher, a reload and the running configuration each hold a copy of the texts.
+uint64_t texts_bytes_max() {
+  constexpr uint64_t texts_bytes_min = 32 << 20;
+  return std::max(bytes_of_share({.parts = 4, .bytes_max = file_bytes_max}), texts_bytes_min);
+}
+
+// The files share one limit, because links and repositories repeat a large file for free.
+Result<> check_size(const std::vector<std::string>& paths) {
+  uint64_t bytes = 0;
+  for (const std::string& path : paths) {
+    std::error_code unknown;
+    if (const uint64_t size = fs::file_size(path, unknown); !unknown) bytes += size;
+    if (bytes > texts_bytes_max()) {
+      return fail(fmt::format("with {}, the configuration or the module has more than {} MiB", path,
+                              texts_bytes_max() >> 20),
+                  ErrorKind::full);
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -80,9 +102,10 @@ Result<ConfigSource> read_config(const std::string& path) {
   if (is_directory) {
     TRY(paths, files_of(path));
   }
+  TRY(check_size(paths));
   source.module_path = module_path_of(path);
   for (const auto& file : paths) {
-    TRY(auto text, read_file(file));
+    TRY(auto text, read_file(file, texts_bytes_max()));
     auto read = syntax::make_source(file, without_mark(std::move(text)));
     if (is_directory && file.ends_with("_test.alloy") && is_test_file(*read)) continue;
     source.files.push_back(std::move(read));

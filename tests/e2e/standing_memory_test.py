@@ -1,8 +1,10 @@
 """Tests that what stays in memory for each target, file, result or series follows the memory limit."""
 import json
 import os
+import pathlib
 import re
 import socket
+import subprocess
 import tempfile
 import threading
 import time
@@ -13,7 +15,7 @@ import write_requests
 from entrance_test import post, together
 from http_targets import Quiet, Server
 from log_sink import LogSink
-from peers import Alloy, Story, eventually, free_port, http
+from peers import ALLOY, Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes, varint
 from sender_shapes_test import is_listening, pair, snappy
 
@@ -166,6 +168,24 @@ class StandingMemory(Story):
         self.assertIn("parsing: the work takes more than", answer + alloy.log())
         self.assertIn("parsing: the work takes more than", alloy.reload(module.read_text())[1])
         self.check_peak(alloy)
+
+    def test_the_files_of_a_folder_share_the_limits_for_texts_and_trees(self):
+        cases = [("//" + "x" * 20_000_000, "the module has more than 32 MiB"),
+                 ('declare "a#" {\nexport "e" { value = [%s] }\n}' % ("1," * 300_000), "parsing all files: the work takes more than")]
+        for text, refusal in cases:
+            with self.subTest(refusal):
+                files = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+                for i in range(12):
+                    (files / f"{i}.alloy").write_text(text.replace("#", str(i)))
+                alloy = self.start("")
+                status, answer = alloy.reload(f'import.file "m" {{ filename = "{files}" }}\nm.a0 "x" {{ }}')
+                self.assertEqual(status, 400)
+                self.assertIn(refusal, answer + alloy.log())
+                self.check_peak(alloy)
+                done = subprocess.run([ALLOY, "run", files, f"--storage.path={files}/data", "--server.http.listen-addr=127.0.0.1:0"],
+                                      env={"GOMEMLIMIT": str(LIMIT)}, capture_output=True, text=True, timeout=60, check=False)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(refusal, done.stderr)
 
     def test_pushes_whose_samples_repeat_a_long_label_fit_side_by_side(self):
         port = free_port()

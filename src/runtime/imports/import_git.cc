@@ -2,7 +2,6 @@
 #include <array>
 #include <filesystem>
 
-#include "base/file.h"
 #include "base/formats/url_credentials.h"
 #include "base/mutex.h"
 #include "base/text.h"
@@ -111,15 +110,10 @@ Result<ConfigSource> read_inside(const std::string& folder, const std::string& p
   TRY(check_inside(folder, whole));
   std::error_code failed;
   if (fs::is_directory(whole, failed)) {
-    // A repository can repeat a large file for free, so all files together share one size limit.
-    uintmax_t bytes = 0;
     for (const auto& entry : fs::directory_iterator(whole, failed)) {
       if (entry.path().extension() != ".alloy") continue;
       TRY(check_inside(folder, entry.path()));
-      if (const uintmax_t size = entry.file_size(failed); !failed) bytes += size;
     }
-    if (bytes > file_bytes_max)
-      return fail(fmt::format("the module has more than {} MiB", file_bytes_max >> 20));
   }
   TRY(auto content, read_config(whole.string()));
   content.module_path = folder;

@@ -2,12 +2,12 @@
 
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
+#include "runtime/config_content.h"
 #include "runtime/nodes/apply_arguments.h"
 #include "runtime/nodes/node_scope.h"
 #include "runtime/nodes/quoted_secrets.h"
 #include "runtime/reload/preparation.h"
 #include "schema/guards/guard_gaps.h"
-#include "syntax/parser.h"
 #include "text/digest.h"
 #include "values/secret.h"
 
@@ -210,11 +210,13 @@ Task<std::expected<void, ImportNode::Rejection>> ImportNode::load(ConfigSource c
   if (source_->is_secret())
     variables->set(std::string(secret_text_name), encapsulate(Secret{content.files.front()->text}));
   module_content.variables = variables;
-  for (const auto& source : content.files) {
-    auto parsed = syntax::parse_file(source);
+  auto trees = parse_files(content);
+  if (!trees) co_return std::unexpected(unparsable(name, trees.error().message()));
+  for (size_t i = 0; i < trees->size(); ++i) {
+    auto& parsed = (*trees)[i];
     if (!parsed) {
       hide_quoted_secrets(parsed.error(), variables.get());
-      co_return std::unexpected(unparsable(source->name, parsed.error().summary()));
+      co_return std::unexpected(unparsable(content.files[i]->name, parsed.error().summary()));
     }
     for (auto& statement : statements_of((*parsed)->body(), *parsed))
       module_content.statements.push_back(std::move(statement));
