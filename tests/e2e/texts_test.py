@@ -142,6 +142,8 @@ PRODUCTS = {
     "repeats of a changed setting": 'otelcol.exporter.otlp "a" { client { tls {\n%s} } }' % ("insecure=true\n" * 100_000),
     "a name over many lines": "x = " + "a.\n" * 400_000,
     "templates of one foreach": 'foreach "f" {\n' + "template {}\n" * 200_000 + "}",
+    "variables of a template": 'loki.process "p" {\nforward_to = []\nstage.template {\nsource = "a"\ntemplate = `%s`\n}\n}' % (
+        listed(60_000, "{{$v#:=1}}") + "{{$v59999}}" * 100_000),
     "attributes behind a long label": 'a "%s" {\n%s}' % ("x" * 1_000_000, "b=1\n" * 400_000),
     "declares in declares": 'declare "a" {\na "x" {}\n' * 100_000,
 }

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/text.h"
+#include "text/evaluation_budget.h"
 #include "text/go_string.h"
 #include "text/number_text.h"
 #include "text/template/node.h"
@@ -12,6 +13,9 @@ namespace alloy::go_template {
 namespace {
 
 constexpr int template_depth_max = 500;
+// A token of one or two bytes can become a whole node or operand.
+constexpr uint64_t tree_bytes_per_token = 256;
+constexpr uint64_t compared_variables_per_step = 16;
 
 class Parser {
  public:
@@ -69,9 +73,12 @@ class Parser {
   std::vector<std::string> variables_ = {"$"};
   int ranges_ = 0;
   int depth_ = 0;
+  EvaluationBudget* const budget_ = ThreadBudget::current();
 };
 
 Result<Program> Parser::run() {
+  if (budget_ != nullptr && !budget_->take_bytes(tokens_.size() * tree_bytes_per_token))
+    return fail(budget_->refusal());
   while (peek().kind != TokenKind::end) {
     if (peek().kind == TokenKind::open && tokens_[next_ + 1].kind == TokenKind::keyword &&
         tokens_[next_ + 1].text == "define") {
@@ -389,6 +396,9 @@ Result<bool> Parser::term(Operand& into) {
       into.constant = Value::boolean(token.text == "true");
       break;
     case TokenKind::variable:
+      if (budget_ != nullptr &&
+          !budget_->take_steps(variables_.size() / compared_variables_per_step))
+        return fail(budget_->refusal());
       if (std::ranges::find(variables_, token.text) == variables_.end()) {
         return error("undefined variable " + quote(token.text), token.line);
       }
