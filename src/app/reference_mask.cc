@@ -13,6 +13,7 @@
 #include "components/shared/shown_url.h"
 #include "net/url.h"
 #include "text/digest.h"
+#include "text/go_strings.h"
 
 namespace alloy::app {
 namespace {
@@ -88,6 +89,31 @@ std::string html_safe(std::string_view json) {
   return safe;
 }
 
+// Many libraries write JSON in ASCII only.
+std::string ascii_only(std::string_view json) {
+  std::string out;
+  while (!json.empty()) {
+    const auto point = static_cast<uint32_t>(next_code_point(json));
+    if (point < 0x80)
+      out += static_cast<char>(point);
+    else if (point < 0x10000)
+      out += fmt::format("\\u{:04x}", point);
+    else
+      out += fmt::format("\\u{:04x}\\u{:04x}", 0xD7C0 + (point >> 10), 0xDC00 + (point & 0x3FF));
+  }
+  return out;
+}
+
+// A backend may repeat a header in its error, with the escapes of its own library for JSON.
+void add_echoed_forms(const std::string& value, std::vector<std::string>& forms) {
+  constexpr size_t header_bytes_max = 8 << 10;
+  if (value.size() > header_bytes_max) return;
+  const std::string json = json_spelling(value);
+  for (const std::string& echo :
+       {json, html_safe(json), ascii_only(json), replace_text(ascii_only(json), "/", "\\/", -1)})
+    if (!contains(forms, echo)) forms.push_back(echo);
+}
+
 // In a URL, a character of the value may end the path or a parameter. The rest of the value is then
 // escaped by other rules, or stays visible after a masked parameter.
 void add_forms_within_url(const std::string& value, std::vector<std::string>& forms) {
@@ -117,6 +143,7 @@ std::vector<std::string> forms_of(const std::string& value) {
     forms.insert(forms.end(), {escaped->path.substr(1),
                                net::Url{.path = escaped->path}.escaped_path().substr(1)});
   add_forms_within_url(value, forms);
+  add_echoed_forms(value, forms);
   // A duration is shown in its normalised form, so that form is masked too.
   if (const auto duration = parse_duration(value);
       duration && !convert::otelcol::is_common_word(value))

@@ -37,14 +37,17 @@ def with_exporter(exporter, signal="logs"):
 
 
 class Recorder(http.server.BaseHTTPRequestHandler):
+    status, answer_body = 200, b""
+
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
         if self.headers["Content-Encoding"] == "gzip":
             body = gzip.decompress(body)
         self.server.requests.append((self.path, self.headers, body))
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
+        self.send_response(self.status)
+        self.send_header("Content-Length", str(len(self.answer_body)))
         self.end_headers()
+        self.wfile.write(self.answer_body)
 
     def log_message(self, *_):
         pass
@@ -61,9 +64,9 @@ class FilesStory(CollectorStory):
         self.assertEqual(done.returncode, 0, done.stderr)
         return " ".join(done.stdout.split())
 
-    def record(self):
+    def record(self, handler=Recorder):
         """Returns the URL of a server, and the list of its requests."""
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Recorder)
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
         server.requests = []
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.server_close)
@@ -449,6 +452,22 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         eventually(lambda: "Alloy is running" in self.collector.log())
         eventually(lambda: self.post("logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}]}]}]}) is None)
         eventually(lambda: len(set(re.findall(r"component_id=(otelcol.exporter\S+).*refused", self.collector.log()))) == len(urls), 60)
+        self.assertNotIn("PRIVATE", self.collector.log())
+
+    def test_a_header_that_a_backend_repeats_in_json_stays_a_reference(self):
+        text = "PRIVATE/\"<b>é"
+        plain = json.dumps(text, ensure_ascii=False)
+        echoes = [plain, plain.replace("<", r"\u003c").replace(">", r"\u003e"), json.dumps(text), json.dumps(text).replace("/", r"\/")]
+
+        class Echo(Recorder):
+            status, answer_body = 400, ('{"echoes":[%s]}' % ",".join(echoes)).encode()
+
+        url, _ = self.record(Echo)
+        key = f"${{file:{self.write('key', text)}}}"
+        config = with_exporter(f"otlp_http: {{endpoint: '{url}', headers: {{X-Key: '{key}'}}}}")
+        self.run_collector(config.replace(":0\n", ":${env:PORT}\n"), NO_METRICS)
+        eventually(lambda: self.post("logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}]}]}]}) is None)
+        eventually(lambda: "echoes" in self.collector.log(), 60, "the refusal")
         self.assertNotIn("PRIVATE", self.collector.log())
 
     def test_the_host_of_a_grpc_target_stays_a_reference(self):
