@@ -76,6 +76,15 @@ class References(OtelStory):
                 self.assertTrue(self.accepts("shorter-one:a"))
                 self.assertEqual(self.program.stop(), 0)
 
+    def test_a_short_token_without_a_line_end_stays_valid_when_a_long_one_is_revoked(self):
+        token = self.folder / "token"
+        token.write_text("short")
+        text = SERVICE + self.receiver + GUARD + TOKEN.replace(" token:", " tokens:") + f"['${{file:{token}}}', %s]\n"
+        self.start(text % "a-token-that-is-long-enough")
+        self.reload(text % "")
+        self.assertFalse(self.accepts("a-token-that-is-long-enough"))
+        self.assertTrue(self.accepts("short"))
+
     def test_the_first_letters_that_a_dead_writer_leaves_in_an_htpasswd_file_are_no_password(self):
         def accepts(login):
             headers = {"Content-Type": "application/json", "Authorization": "Basic " + base64.b64encode(login).decode()}

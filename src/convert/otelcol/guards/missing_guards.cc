@@ -23,6 +23,28 @@ using GuardNames = std::set<std::string>;
 // A remembered authentication setting with this prefix holds the credentials' size, not digests.
 constexpr std::string_view credential_bytes_prefix = "credential bytes of ";
 
+struct CredentialSizes {
+  size_t bytes = 0;
+  // A short credential that was there before isn't cut off just because a long one is revoked.
+  size_t shortest = SIZE_MAX;
+
+  static CredentialSizes of(std::string_view lines) {
+    CredentialSizes sizes{.bytes = lines.size()};
+    for (const std::string_view line : split(lines, '\n'))
+      if (!line.empty()) sizes.shortest = std::min(sizes.shortest, line.size());
+    return sizes;
+  }
+  static CredentialSizes parse(std::string_view text) {
+    const std::vector<std::string_view> numbers = split(text, '/');
+    const auto number_at = [&](size_t i, int64_t otherwise) {
+      return static_cast<size_t>(i < numbers.size() ? parse_integer(numbers[i]).value_or(otherwise)
+                                                    : otherwise);
+    };
+    return {.bytes = number_at(0, 0), .shortest = number_at(1, INT64_MAX)};
+  }
+  std::string to_text() const { return fmt::format("{}/{}", bytes, shortest); }
+};
+
 std::vector<const Field*> flat_fields(std::span<const Field> fields) {
   std::vector<const Field*> flat;
   for (const Field& field : fields) {
@@ -191,11 +213,11 @@ struct ServerReview {
     const std::string credentials = credentials_in(block.draft);
     const std::string name = std::string(credential_bytes_prefix) + block.name;
     const auto former = sources.former_guards.find(name);
-    // With leading zeros, the texts compare like the numbers.
-    const std::string bytes = fmt::format("{:010}", credentials.size());
     const bool is_empty = trim(credentials).empty();
-    if (!is_empty) guards[name] = bytes;
-    if (former == sources.former_guards.end() || bytes >= former->second) return;
+    if (!is_empty) guards[name] = CredentialSizes::of(credentials).to_text();
+    if (former == sources.former_guards.end()) return;
+    const CredentialSizes before = CredentialSizes::parse(former->second);
+    if (credentials.size() >= before.bytes) return;
     if (is_empty) guards[name] = former->second;
     const auto refuse = [&](std::string_view file, const auto& is_cut) {
       HollowLines cut;
@@ -212,11 +234,10 @@ struct ServerReview {
     };
     for (const ConfigText& text : sources.texts)
       refuse(text.name, [&](std::string_view line) { return text.unended_line.ends_with(line); });
-    const auto former_bytes = static_cast<size_t>(parse_integer(former->second).value_or(0));
     for (const auto& [end, file] : sources.unended_lines) {
       refuse(file, [&](std::string_view line) {
-        return (end.ends_with(line) || line.ends_with(end)) &&
-               has_shrunk_to_guessable(line, former_bytes, credentials.size(),
+        return (end.ends_with(line) || line.ends_with(end)) && line.size() < before.shortest &&
+               has_shrunk_to_guessable(line, before.bytes, credentials.size(),
                                        block.draft.has("htpasswd"));
       });
     }
