@@ -3,6 +3,7 @@ import bisect
 import gzip
 import json
 import os
+import pathlib
 import re
 import unittest
 import unittest.mock
@@ -194,6 +195,42 @@ class Choices(RulesStory):
         self.assertEqual(found[None]["vcenter.datacenter.disk.space"], [({}, 150)])
         self.assertEqual(found[None]["vcenter.datacenter.cluster.count"], [({"status": each}, 0) for each in ("gray", "green", "red", "yellow")])
         self.assert_is_a_warning("metrics", "it is left out", receiver=receiver.replace("[status]", "{a: b}"))
+
+    def lines_after_truncation(self, rule, kept):
+        """A file of 40 lines keeps some, and then grows to 50. Returns the lines that are read after the first 40."""
+        def lines(mark, numbers):
+            return "".join(f"{mark}{n} ".ljust(99, "-") + "\n" for n in numbers)
+
+        def read():
+            return [record["body"]["stringValue"].split()[0] for *_, body in requests[:] for each in json.loads(body)["resourceLogs"]
+                    for scope in each["scopeLogs"] for record in scope["logRecords"]]
+
+        path = pathlib.Path(self.folder) / "app.log"
+        path.write_text(lines("old", range(40)))
+        url, requests = self.record()
+        self.run_collector(pipeline(
+            "logs", f"otlp_http: {{endpoint: '{url}', encoding: json, sending_queue: {{enabled: false}}}}",
+            f"file_log: {{include: ['{path}'], start_at: beginning, poll_interval: 20ms, on_truncate: {rule}}}"), NO_METRICS)
+        eventually(lambda: len(read()) == 40)
+        os.truncate(path, kept * 100)
+        eventually(lambda: "truncated" in self.collector.log())
+        with path.open("a") as file:
+            file.write(lines("new", range(kept, 50)))
+        eventually(lambda: "new49" in read())
+        return read()[40:]
+
+    def test_a_shortened_file_is_read_whole(self):
+        self.assertEqual(self.lines_after_truncation("read_whole_file", 20), [f"{'old' if n < 20 else 'new'}{n}" for n in range(50)])
+
+    def test_a_shortened_file_is_read_from_its_new_end(self):
+        self.assertEqual(self.lines_after_truncation("read_new", 20), [f"new{n}" for n in range(20, 50)])
+
+    def test_a_shortened_file_is_read_from_its_former_end(self):
+        self.assertEqual(self.lines_after_truncation("ignore", 20), [f"new{n}" for n in range(40, 50)])
+
+    def test_a_file_with_another_beginning_is_read_whole_whatever_the_rule(self):
+        self.assertEqual(self.lines_after_truncation("ignore", 0), [f"new{n}" for n in range(50)])
+        self.assert_is_a_warning("logs", "on_truncate has no effect", receiver="file_log: {include: [a], on_truncate: wrong}")
 
     def test_a_check_is_compressed_and_sends_cookies_back(self):
         server = self.serve(answering(lambda *_: "", Set_Cookie="node=2"))

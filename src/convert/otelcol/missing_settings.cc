@@ -56,7 +56,6 @@ constexpr MissingSettings missing_settings[] = {
      "context kube_config_path", "the default cluster is asked"},
     {"receiver/awss3", "notifications", "no server hears of the progress"},
     {"receiver/awss3", "encodings extension", "only the built-in formats are read"},
-    {"receiver/filelog", "on_truncate", "a truncated file is read from its beginning"},
     {"exporter/datadog", "orchestrator_explorer", "objects of Kubernetes are sent as logs"},
 
     // These settings work here, and are only left out of a result that Grafana Alloy has to run.
@@ -67,7 +66,7 @@ constexpr MissingSettings missing_settings[] = {
     {"receiver/splunkhec", "ack extension"},
     {"receiver/cloudflare", "max_request_body_size"},
     {with_connections, "user_agent"},
-    {"receiver/filelog", "include_file_record_offset max_log_size_behavior"},
+    {"receiver/filelog", "include_file_record_offset max_log_size_behavior on_truncate"},
     {"receiver/kafka", "on_permanent_error"},
     {"processor/transform", "flatten_data"},
     {"exporter/kafka", "record_headers"},

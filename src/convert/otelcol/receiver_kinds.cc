@@ -158,9 +158,7 @@ void remove_unless_among(Settings settings, std::string_view name, std::string_v
 }
 
 void reshape_file_behaviors(Settings settings) {
-  // Our receiver always rereads a truncated file from its beginning, so this value needs no
-  // setting.
-  if (settings.node().text_of("on_truncate") == "read_whole_file") settings.use_up("on_truncate");
+  remove_unless_among(settings, "on_truncate", "ignore read_new read_whole_file");
   remove_unless_among(settings, "max_log_size_behavior", "split truncate");
   // Record offsets are unknown in a transcoded file. Earlier releases accept this, so it is no
   // error.

@@ -27,7 +27,7 @@ SPECIAL_SAMPLES = {
     "*/expressions": ["true"], "*/keys_expression": "nil", "*[ /]storage": "file_storage",
     "* translation_strategy": "NoTranslation", "prometheus_remote_write include_metadata_keys": ["X-Scope-OrgID"],
     "filter */match_type": "strict", "filter */severity_number/min": "WARN", "file_log max_log_size_behavior": "truncate",
-    "http_check */compression": "gzip",
+    "file_log on_truncate": "read_new", "http_check */compression": "gzip",
     "* k8s_leader_elector": "k8s_leader_elector", "routing *pipelines": ["traces/b"], "routing */statement": "route() where false",
     "failover priority_levels": [["traces/b"]], "elasticsearch cloudid": "a:YSRiJGM=", "* */aggregation_strategy": "max",
     "prometheus */scrape_protocols": ["PrometheusProto"], "prometheus */body_size_limit": "77MB",

@@ -262,6 +262,12 @@ LogFile::Progress LogFile::read_some(ReadBuffers& buffers, const Series& labels,
   if (const auto failed = ledger_->find_failed())
     return hand_on_again(*failed, ledger_->begin_again(*failed), buffers, labels, counters);
   if (has_ended_) return Progress::at_end;
+  if (skipped_until_ > 0) {
+    if (const auto skipped = skip_lines(skipped_until_); !skipped)
+      return fail_with(skipped.error());
+    if (size_ < skipped_until_) return Progress::at_end;
+    skipped_until_ = 0;
+  }
   skip_delivered();
   auto range = piece_bytes_ > 0 ? find_piece(buffers) : find_lines(buffers);
   if (!range) return fail_with(range.error());
@@ -336,6 +342,7 @@ Result<std::optional<Range>> LogFile::find_lines(ReadBuffers& buffers) {
 
 LogFile::Progress LogFile::read_rest(ReadBuffers& buffers, const Series& labels,
                                      ReadCounters& counters) {
+  if (skipped_until_ > 0) return Progress::at_end;
   // The data is checked again, because it may end with a newline by now.
   make_room(buffers, static_cast<size_t>(scanned_ - position_) + chunk_bytes);
   const auto size = read_text(position_, buffers.bytes);

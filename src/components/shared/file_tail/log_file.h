@@ -38,6 +38,9 @@ struct CrashWatch {
   uint64_t growth_bytes_max = uint64_t{64} << 20;
 };
 
+// Chooses where reading continues in a file that has become shorter, but has kept its beginning.
+enum class ShortenedFile : unsigned char { from_beginning, from_new_end, from_old_end };
+
 // The settings for reading the files of a target.
 struct ReadSettings {
   std::string encoding;
@@ -47,6 +50,7 @@ struct ReadSettings {
   size_t piece_bytes = 0;
   bool reads_earlier = false;  // The receiver uses FilePlace::read_earlier.
   bool keeps_carriage_returns = false;
+  ShortenedFile shortened = ShortenedFile::from_beginning;
 };
 
 // The state that all files of a component share. It must outlive the files.
@@ -109,8 +113,11 @@ class LogFile {
   // before the search for the file's copies.
   Result<> open(FoundFile found, const ReadSettings& settings);
   bool is_open() const { return static_cast<bool>(file_); }
-  // Skips to the end of the last complete line within `bytes`. Call it only right after open().
+  // Skips to the end of the last complete line within `bytes`. Call it only before the first read.
   Result<> skip_lines(int64_t bytes);
+  // Skips the lines that end within `bytes`, even those that are yet to be written.
+  void skip_coming_lines(int64_t bytes) { skipped_until_ = bytes; }
+  int64_t skipped_until() const { return skipped_until_; }
   // Continues in a copy of the file at the same offset. The mark still names the original.
   void continue_in(Descriptor copy);
   // Closes a file that was read to its end and has left its path. Its identity is kept for
@@ -321,6 +328,7 @@ class LogFile {
   int64_t position_;            // All data before this offset was passed on at least once.
   int64_t scanned_;             // There is no newline between position_ and this offset.
   int64_t end_ = std::numeric_limits<int64_t>::max();
+  int64_t skipped_until_ = 0;
   int64_t size_ = 0;
   uint64_t links_ = 1;
   size_t real_path_hash_ = 0;

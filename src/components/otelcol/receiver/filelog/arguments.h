@@ -12,6 +12,17 @@
 #include "components/otelcol/shared/operators/chain.h"
 #include "components/otelcol/shared/operators/line_splitter.h"
 #include "components/otelcol/shared/operators/log_server.h"
+#include "components/shared/file_tail/log_file.h"
+
+namespace alloy::file_tail {
+
+constexpr auto enum_names(ShortenedFile) {
+  return std::array{EnumName{ShortenedFile::from_beginning, "read_whole_file"},
+                    EnumName{ShortenedFile::from_new_end, "read_new"},
+                    EnumName{ShortenedFile::from_old_end, "ignore"}};
+}
+
+}  // namespace alloy::file_tail
 
 namespace alloy::otelcol::receiver_filelog {
 
@@ -87,6 +98,7 @@ struct Arguments {
   ByteSize fingerprint_size = ByteSize::kib(1);
   ByteSize max_log_size = ByteSize::mib(1);
   LongRecords max_log_size_behavior = LongRecords::split;
+  file_tail::ShortenedFile on_truncate = file_tail::ShortenedFile::from_beginning;
   std::string encoding = "utf-8";
   Duration force_flush_period = 500ms;
   bool delete_after_read = false;
@@ -134,6 +146,9 @@ struct Arguments {
         optional<&T::max_log_size>("max_log_size", "Maximum size of a record."),
         optional<&T::max_log_size_behavior>("max_log_size_behavior",
                                             "Whether to split or truncate a longer record.")
+            .ours(),
+        optional<&T::on_truncate>(
+            "on_truncate", "What to read of a file that becomes shorter but keeps its beginning.")
             .ours(),
         optional<&T::encoding>("encoding", "IANA name of the encoding, or nop if it is no text."),
         optional<&T::force_flush_period>("force_flush_period",

@@ -384,6 +384,11 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
     if (last.is_settled()) files_.finish(last);
     return;
   }
+  const ShortenedFile rule = turn_.settings->read.shortened;
+  const int64_t size = found->info.size;
+  const int64_t old_end = std::max(last.position(), last.skipped_until());
+  const bool skips = rule != ShortenedFile::from_beginning && !turn_.is_compressed() &&
+                     size < old_end && last.content().head.matches(found->file.get());
   const auto copy = finding.rest ? std::optional(finding.rest->info) : std::nullopt;
   if (copy)
     files_.continue_in(last, *std::move(finding.rest));
@@ -391,6 +396,8 @@ void PathFollower::begin_content_anew(WaitMode wait_mode) {
     end_without_copy(last, finding);
   files_.add_all(std::move(finding.unread));
   const bool is_begun = files_.add(*std::move(found), 0, finding.begun_ns);
+  if (is_begun && skips)
+    files_.last().skip_coming_lines(rule == ShortenedFile::from_old_end ? old_end : size);
   // After a kill before this line, the stored offset still finds the truncated file and its copy.
   if (copy) files_.set_inode(last, *copy);
   if (is_begun) files_.last().mark().set_seen_ns(finding.seen_ns.value_or(0));
