@@ -455,7 +455,7 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         self.assertNotIn("PRIVATE", self.collector.log())
 
     def test_a_header_that_a_backend_repeats_in_json_stays_a_reference(self):
-        text = "PRIVATE/\"<b>é"
+        text = "Zq02/\"<b>é"
         plain = json.dumps(text, ensure_ascii=False)
         echoes = [plain, plain.replace("<", r"\u003c").replace(">", r"\u003e"), json.dumps(text), json.dumps(text).replace("/", r"\/")]
 
@@ -468,7 +468,7 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         self.run_collector(config.replace(":0\n", ":${env:PORT}\n"), NO_METRICS)
         eventually(lambda: self.post("logs", {"resourceLogs": [{"scopeLogs": [{"logRecords": [{}]}]}]}) is None)
         eventually(lambda: "echoes" in self.collector.log(), 60, "the refusal")
-        self.assertNotIn("PRIVATE", self.collector.log())
+        self.assertNotIn("Zq02", self.collector.log())
 
     def test_the_host_of_a_grpc_target_stays_a_reference(self):
         target = f"${{file:{self.write('target', f'dns:///127.12.34.56:{free_port()}')}}}"
