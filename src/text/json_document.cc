@@ -119,6 +119,33 @@ std::string with_usual_numbers(std::string_view text) {
   return out;
 }
 
+// Programs in Go, such as the API server of Kubernetes, pass on JSON of 10,000 levels, and simdjson
+// reads about 1,000. One user's object must not make a whole list unreadable, so the levels below
+// these become a string.
+std::string with_deep_parts_as_text(std::string_view text) {
+  constexpr int64_t parsed_levels_max = 1000;
+  constexpr int64_t json_levels_max = 10'000;
+  std::string out;
+  size_t copied = 0;
+  int64_t level = 0;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '"') {
+      for (++i; i < text.size() && text[i] != '"'; ++i)
+        if (text[i] == '\\') ++i;
+    } else if (text[i] == '{' || text[i] == '[') {
+      // A list or a watch event adds two levels to its objects.
+      if (++level > json_levels_max + 2) return std::string(text);
+      if (level != parsed_levels_max + 1) continue;
+      out += text.substr(copied, i - copied);
+      copied = i;
+    } else if ((text[i] == '}' || text[i] == ']') && --level == parsed_levels_max) {
+      append_json_string(out, text.substr(copied, i + 1 - copied));
+      copied = i + 1;
+    }
+  }
+  return out.append(text.substr(copied));
+}
+
 }  // namespace
 
 JsonNode::operator bool() const {
@@ -316,6 +343,8 @@ Result<JsonDocument> JsonDocument::parse(std::string_view text) {
   if (error == simdjson::STRING_ERROR) error = parse(with_whole_characters(text));
   if (error == simdjson::NUMBER_ERROR)
     error = parse(with_usual_numbers(with_whole_characters(text)));
+  if (error == simdjson::DEPTH_ERROR)
+    error = parse(with_deep_parts_as_text(with_usual_numbers(with_whole_characters(text))));
   // simdjson has caught the memory ceiling's exception. The text isn't at fault, so it is rethrown.
   if (error == simdjson::MEMALLOC && MemoryCeiling::is_set()) throw MemoryCeiling::Reached();
   if (error != simdjson::SUCCESS)

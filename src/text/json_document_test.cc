@@ -89,6 +89,20 @@ TEST_CASE("a long text of nothing but tiny values is refused, also without a mem
   CHECK(document.error().message().starts_with("the JSON text has more than"));
 }
 
+TEST_CASE("a part that is nested too deeply becomes a text, and spoils nothing else") {
+  const auto nested = [](size_t levels) {
+    return std::string(levels, '[') + R"("]\"")" + std::string(levels, ']');
+  };
+  const auto document = JsonDocument::parse(R"({"a":)" + nested(9999) + R"(,"b":"kept"})");
+  REQUIRE(document);
+  CHECK(document->root()["b"].text() == "kept");
+  JsonNode inner = document->root()["a"];
+  while (inner.is_array()) inner = inner.elements().front();
+  CHECK(inner.text() == nested(9000));
+  CHECK_FALSE(JsonDocument::parse(nested(20'000)));
+  CHECK_FALSE(JsonDocument::parse(std::string(2000, '[')));
+}
+
 TEST_CASE("what is no JSON is refused") {
   CHECK_FALSE(JsonDocument::parse("[1"));
   CHECK_FALSE(JsonDocument::parse(""));

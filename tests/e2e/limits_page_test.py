@@ -48,6 +48,8 @@ LIMITS = [
     ("the body of a log record in", "components/otelcol/exporter/datadog", "message_bytes_max resource_length_max"),
     ("wait for the next collection", "components/database_observability/postgres", "entries_max"),
     ("requests that wait in memory", "components/otelcol/shared/exporting", "unqueued_bytes_max"),
+    ("levels of a JSON answer", "text", "parsed_levels_max json_levels_max"),
+    ("a file pattern, with", "components/otelcol/receiver/filelog", "pattern_steps_max"),
     ("one header of a response", "net/http/client", "head_line_bytes_max"),
     ("all headers of a response", "net/http/client", "head_size_max"),
     ("content of `remote.http`", "components/remote", "content_bytes_max"),
