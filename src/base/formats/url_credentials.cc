@@ -129,7 +129,7 @@ std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
       out += take(mark.size());
       append_authority(out, take(end_of_authority(rest)));
       is_in_url = true;
-    } else if (is_in_url && rest.front() == '?') {
+    } else if (is_in_url && (rest.front() == '?' || rest.front() == '#')) {
       out += take(1);
       append_query(out, rest, hidden);
     } else {

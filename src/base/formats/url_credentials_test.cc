@@ -31,6 +31,8 @@ TEST_CASE("other texts stay as they are") {
 TEST_CASE("keys in the query of a URL are hidden") {
   CHECK(hide_url_credentials("Post \"https://h/p?tenant=a&api-Key=k&sig=s#top\": why?key=v") ==
         "Post \"https://h/p?tenant=a&api-Key=xxxxx&sig=xxxxx#top\": why?key=v");
+  CHECK(hide_url_credentials("http://h/?a=1#access_token=t&b=2") ==
+        "http://h/?a=1#access_token=xxxxx&b=2");
   CHECK(hide_url_credentials(R"("http://h?a=1\u0026token=t")") ==
         R"("http://h?a=1\u0026token=xxxxx")");
   CHECK(hide_url_credentials("http://h/probe?target=http://a:b@c/") ==
