@@ -12,12 +12,17 @@
 
 #include "components/shared/file_tail/rotation/archives.h"
 #include "components/shared/file_tail/rotation/backups.h"
+#include "text/evaluation_budget.h"
 
 namespace alloy::otelcol::receiver_filelog {
 namespace {
 
 Result<std::vector<Glob>> parse_patterns(const std::vector<std::string>& texts,
                                          std::string_view what) {
+  // Braces multiply a pattern, and a loop in the configuration multiplies the patterns.
+  constexpr uint64_t pattern_steps_max = 2'000'000;
+  EvaluationBudget own({.steps = pattern_steps_max});
+  const ThreadBudget charged(ThreadBudget::current() != nullptr ? ThreadBudget::current() : &own);
   std::vector<Glob> globs;
   for (const std::string& text : texts) {
     auto glob = Glob::parse(text);

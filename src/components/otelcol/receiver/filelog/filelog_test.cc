@@ -12,6 +12,14 @@ namespace alloy {
 
 extern const ComponentType otelcol_receiver_filelog;
 
+TEST_CASE("the patterns of a filelog receiver share one budget for their braces") {
+  otelcol::receiver_filelog::Arguments arguments;
+  arguments.include.assign(10'000, "/var/log/{a,b}/*.{log,txt}");
+  CHECK(otelcol::receiver_filelog::FileSearch::create(arguments));
+  arguments.include.assign(300, "/{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}{a,b}");
+  CHECK_FALSE(otelcol::receiver_filelog::FileSearch::create(arguments));
+}
+
 TEST_CASE("otelcol.receiver.filelog reads lines and says where they are from") {
   const otelcol::TestDirectory folder;
   folder.write("a.log", "first\nsecond\n");
