@@ -19,13 +19,6 @@ const ObservedObject* ClusterState::find(const Kind& kind, std::string_view name
   return found == table.end() ? nullptr : static_cast<const ObservedObject*>(found->second.get());
 }
 
-std::ranges::subrange<kubernetes::ObjectTable::const_iterator> ClusterState::in_namespace(
-    const Kind& kind, const std::string& name_space) const {
-  const kubernetes::ObjectTable& table = objects(kind);
-  constexpr char after_slash = '/' + 1;
-  return {table.lower_bound(name_space + '/'), table.lower_bound(name_space + after_slash)};
-}
-
 std::vector<ClusterState::Item> ClusterState::snapshot() const {
   std::vector<Item> items;
   for (const auto& [kind, table] : tables_) {

@@ -2,16 +2,14 @@
 #pragma once
 
 #include <memory>
-#include <ranges>
 #include <string>
 #include <vector>
 
 #include "components/otelcol/receiver/k8s_cluster/observed_object.h"
+#include "components/otelcol/receiver/k8s_cluster/services.h"
 #include "components/shared/kubernetes/object_watch.h"
 
 namespace alloy::otelcol::k8s_cluster {
-
-using ObservedPointer = std::shared_ptr<const ObservedObject>;
 
 class ClusterState {
  public:
@@ -27,14 +25,15 @@ class ClusterState {
   const kubernetes::ObjectTable& objects(const Kind& kind) const;
   const ObservedObject* find(const Kind& kind, std::string_view name_space,
                              std::string_view name) const;
-  std::ranges::subrange<kubernetes::ObjectTable::const_iterator> in_namespace(
-      const Kind& kind, const std::string& name_space) const;
+  ServiceIndex& service_index() { return service_index_; }
+  const ServiceIndex& service_index() const { return service_index_; }
   // Returns all objects. Later changes don't affect the result.
   std::vector<Item> snapshot() const;
 
  private:
   std::vector<std::pair<const Kind*, const kubernetes::ObjectTable*>> tables_;
   const kubernetes::ObjectTable none_;
+  ServiceIndex service_index_;
 };
 
 }  // namespace alloy::otelcol::k8s_cluster

@@ -11,6 +11,7 @@
 #include "components/otelcol/receiver/k8s_cluster/services.h"
 #include "components/otelcol/shared/receiving/fetching_receiver.h"
 #include "components/shared/kubernetes/api/api_resources.h"
+#include "components/shared/kubernetes/object_ceiling.h"
 #include "services/identity.h"
 
 namespace alloy::otelcol::k8s_cluster {
@@ -70,6 +71,9 @@ Task<Result<std::vector<std::string>>> list_kinds(kubernetes::ApiClient* client,
   for (const kubernetes::ApiResource& resource : resources) plurals.push_back(resource.plural);
   co_return plurals;
 }
+
+// Outputs may take a batch without waiting, and the request to stop comes through the same strand.
+Task<> let_stop_arrive() { co_await boost::asio::post(boost::asio::use_awaitable); }
 
 class ClusterReceiver final : public FetchingReceiver<Arguments> {
  public:
@@ -171,8 +175,10 @@ Task<> ClusterReceiver::follow(const Arguments* arguments, const ClusterCatalog*
     if (watch.is_complete()) following.until_listed.request_stop();
     if (!plan.has_entities) continue;
     for (const auto& [type, before, after] : watch.changes()) {
-      following.events.note(*kinds.at(type), std::static_pointer_cast<const ObservedObject>(before),
-                            std::static_pointer_cast<const ObservedObject>(after));
+      const auto former = std::static_pointer_cast<const ObservedObject>(before);
+      const auto present = std::static_pointer_cast<const ObservedObject>(after);
+      if (kinds.at(type) == &services) following.cluster.service_index().replace(former, present);
+      following.events.note(*kinds.at(type), former, present);
     }
     following.has_events.notify();
   }
@@ -215,14 +221,16 @@ Task<std::optional<Refusal>> ClusterReceiver::collect(Following* following, Wall
   std::optional<Refusal> last_refusal;
   for (std::span rest = items; !rest.empty() && !stop.stop_requested();) {
     const size_t count = std::min(rest.size(), objects_per_batch);
-    otlp::Part part = measure(rest.first(count));
+    auto part = kubernetes::for_one_object([&] { return measure(rest.first(count)); });
     rest = rest.subspan(count);
-    if (const Result<> fits = check_collection_size(part); !fits) {
+    co_await let_stop_arrive();
+    if (const Result<> fits = part ? check_collection_size(*part) : std::unexpected(part.error());
+        !fits) {
       last_refusal = Refusal{.message = fits.error().message()};
       continue;
     }
-    auto refusal = co_await forwarder().take_whole(otlp::Signal::metrics, std::move(part.encoded),
-                                                   part.items, nullptr, "http", stop);
+    auto refusal = co_await forwarder().take_whole(otlp::Signal::metrics, std::move(part->encoded),
+                                                   part->items, nullptr, "http", stop);
     if (refusal) last_refusal = std::move(refusal);
   }
   co_return last_refusal;
@@ -235,6 +243,7 @@ Task<> ClusterReceiver::report_entities(Following* following, StopToken stop) {
     while (!following->events.empty() && !stop.stop_requested()) {
       const otlp::Part part = following->events.take(objects_per_batch, clock().wall());
       co_await pass_on(otlp::Signal::logs, part.encoded, part.items, "http", stop);
+      co_await let_stop_arrive();
     }
   }
 }

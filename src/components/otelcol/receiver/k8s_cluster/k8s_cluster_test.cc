@@ -291,6 +291,32 @@ TEST_CASE("otelcol.receiver.k8s_cluster describes a pod with its workload and it
   CHECK(f.receiver.consumer().items() % 6 == 0);
 }
 
+TEST_CASE("otelcol.receiver.k8s_cluster follows services whose selectors share a label") {
+  ObservedCluster f;
+  const auto select = [&](const std::string& service, std::string_view tier) {
+    f.server.put("/api/v1/services", service,
+                 fmt::format(R"(,"spec":{{"selector":{{"app":"web","tier":"{}"}}}})", tier));
+  };
+  const auto put_pod = [&](const std::string& name) {
+    f.server.put("/api/v1/pods", name, "", R"("labels":{"app":"web","tier":"a"},)");
+    return f.next(text_attribute("k8s.pod.name", name));
+  };
+  for (const auto* service : {"one", "two", "three"}) select(service, "a");
+  select("four", "b");
+  f.start("", "logs");
+  f.next("four");
+  const std::string before = put_pod("p");
+  for (const std::string service : {"one", "two", "three", "four"})
+    CHECK(before.contains(text_attribute("k8s.service." + service, "")) == (service != "four"));
+  f.server.remove("/api/v1/services", "one");
+  f.next("entity_delete");
+  select("two", "moved");
+  f.next("moved");
+  const std::string after = put_pod("q");
+  for (const std::string service : {"one", "two", "three", "four"})
+    CHECK(after.contains(text_attribute("k8s.service." + service, "")) == (service == "three"));
+}
+
 TEST_CASE("otelcol.receiver.k8s_cluster doesn't lose the event of a deletion that is refused") {
   ObservedCluster f;
   f.put_pod();

@@ -161,7 +161,7 @@ std::vector<Entity> ObservedPod::entities(const Kind& kind, const ClusterState& 
     workload->add_to(pod);
     pod.add("k8s.workload.", {{"kind", workload->kind}, {"name", workload->name}});
   }
-  for (const std::string& service : services_that_select(meta, cluster))
+  for (const std::string& service : cluster.service_index().names_selecting(meta))
     pod.attributes["k8s.service." + service] = "";
   std::vector<Entity> all;
   all.push_back(std::move(pod));

@@ -8,14 +8,15 @@
 namespace alloy::otelcol::k8s_cluster {
 namespace {
 
-// The key is the type of the addresses, the condition and the zone.
-using EndpointCounts = std::map<std::array<std::string, 3>, int64_t>;
+// The key is the condition, which is a string literal, and the zone.
+using EndpointCounts = std::map<std::pair<std::string_view, std::string>, int64_t>;
 
 // A slice has no metrics of its own; its service reports them.
 struct ObservedSlice final : ObservedObject {
   static constexpr bool is_entity = false;
 
   std::string service;
+  std::string address_type;
   EndpointCounts counts;
   bool operator==(const ObservedSlice&) const = default;
 
@@ -25,7 +26,7 @@ struct ObservedSlice final : ObservedObject {
 ObservedSlice read_slice(JsonNode object) {
   ObservedSlice slice;
   slice.service = object["metadata"]["labels"]["kubernetes.io/service-name"].text();
-  const std::string address_type = read_name(object["addressType"]);
+  slice.address_type = read_name(object["addressType"]);
   for (const JsonNode endpoint : object["endpoints"].elements()) {
     const JsonNode conditions = endpoint["conditions"];
     const std::string zone(endpoint["zone"].text());
@@ -33,9 +34,9 @@ ObservedSlice read_slice(JsonNode object) {
     const bool is_ready = !conditions["ready"] || conditions["ready"].boolean();
     const bool is_serving = conditions["serving"] ? conditions["serving"].boolean() : is_ready;
     const bool is_terminating = conditions["terminating"].boolean();
-    slice.counts[{address_type, "ready", zone}] += is_ready ? 1 : 0;
-    slice.counts[{address_type, "serving", zone}] += is_serving ? 1 : 0;
-    slice.counts[{address_type, "terminating", zone}] += is_terminating ? 1 : 0;
+    slice.counts[{"ready", zone}] += is_ready ? 1 : 0;
+    slice.counts[{"serving", zone}] += is_serving ? 1 : 0;
+    slice.counts[{"terminating", zone}] += is_terminating ? 1 : 0;
   }
   return slice;
 }
@@ -56,17 +57,18 @@ struct ObservedService final : ObservedObject {
       builder.add_to_resource("k8s.service.traffic_distribution", traffic_distribution);
     if (type == "LoadBalancer")
       builder.add("k8s.service.load_balancer.ingress.count", ingress_points);
-    EndpointCounts total;
-    for (auto [slice, end] = collection.slices.equal_range(key()); slice != end; ++slice) {
-      for (const auto& [which, count] : static_cast<const ObservedSlice&>(*slice->second).counts)
-        total[which] += count;
+    std::map<std::string_view, EndpointCounts> totals;
+    for (auto [each, end] = collection.slices.equal_range(key()); each != end; ++each) {
+      const auto& slice = static_cast<const ObservedSlice&>(*each->second);
+      for (const auto& [which, count] : slice.counts) totals[slice.address_type][which] += count;
     }
-    for (const auto& [which, count] : total) {
-      const auto& [address_type, condition, zone] = which;
-      builder.add("k8s.service.endpoint.count", count,
-                  {{"k8s.service.endpoint.address_type", address_type},
-                   {"k8s.service.endpoint.condition", condition},
-                   {"k8s.service.endpoint.zone", zone}});
+    for (const auto& [address_type, counts] : totals) {
+      for (const auto& [which, count] : counts) {
+        builder.add("k8s.service.endpoint.count", count,
+                    {{"k8s.service.endpoint.address_type", address_type},
+                     {"k8s.service.endpoint.condition", which.first},
+                     {"k8s.service.endpoint.zone", which.second}});
+      }
     }
   }
 
@@ -89,20 +91,43 @@ ObservedService read_service(JsonNode object) {
   return service;
 }
 
+const Texts& selector_of(const ObservedObject& service) {
+  return static_cast<const ObservedService&>(service).selector;
+}
+
 }  // namespace
 
-std::vector<std::string> services_that_select(const kubernetes::ObjectMeta& pod,
-                                              const ClusterState& cluster) {
+void ServiceIndex::replace(const ObservedPointer& before, const ObservedPointer& after) {
+  if (before != nullptr) {
+    for (const auto& label : selector_of(*before)) {
+      const auto found = by_label_.find({before->meta.name_space, label});
+      if (found == by_label_.end()) continue;
+      found->second.erase(before);
+      if (found->second.empty()) by_label_.erase(found);
+    }
+  }
+  if (after == nullptr || selector_of(*after).empty()) return;
+  const std::string& name_space = after->meta.name_space;
+  const auto rarest = std::ranges::min_element(selector_of(*after), {}, [&](const auto& label) {
+    const auto found = by_label_.find({name_space, label});
+    return found == by_label_.end() ? 0 : found->second.size();
+  });
+  by_label_[{name_space, *rarest}].insert(after);
+}
+
+std::vector<std::string> ServiceIndex::names_selecting(const kubernetes::ObjectMeta& pod) const {
   std::vector<std::string> names;
   Texts labels = pod.labels;
   std::ranges::sort(labels);
-  for (const auto& [key, service] : cluster.in_namespace(services, pod.name_space)) {
-    const Texts& selector = static_cast<const ObservedService&>(*service).selector;
-    const auto has_label = [&](const auto& label) {
-      return std::ranges::binary_search(labels, label);
-    };
-    if (!selector.empty() && std::ranges::all_of(selector, has_label))
-      names.push_back(service->meta.name);
+  const auto has_label = [&](const auto& label) {
+    return std::ranges::binary_search(labels, label);
+  };
+  for (const auto& label : labels) {
+    const auto found = by_label_.find({pod.name_space, label});
+    if (found == by_label_.end()) continue;
+    for (const ObservedPointer& service : found->second)
+      if (std::ranges::all_of(selector_of(*service), has_label))
+        names.push_back(service->meta.name);
   }
   return names;
 }
