@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/protobuf.h"
 #include "base/text.h"
 #include "signals/otlp/messages.h"
 #include "text/base64.h"
@@ -93,11 +94,23 @@ inline constexpr bool is_metric_data = false;
 template <class Point>
 inline constexpr bool is_metric_data<MetricData<Point>> = true;
 
+// The field in which a request lists its resources, a resource its scopes, or a scope its items.
 template <class T>
-void append_message(const T& message, std::string& out);
+inline constexpr uint32_t listing_field = 0;
+template <class Item>
+inline constexpr uint32_t listing_field<Telemetry<Item>> = 1;
+template <class Item>
+inline constexpr uint32_t listing_field<ResourceItems<Item>> = 2;
+template <class Item>
+inline constexpr uint32_t listing_field<ScopeItems<Item>> = 2;
+
+template <class T>
+void append_message(std::string_view encoded, Scratch& scratch, std::string& out);
 
 // Writes a field unless it has its default.
 struct WriteField {
+  std::string_view encoded;  // The message, which the caller of append_otlp_json() owns.
+  Scratch& scratch;
   std::string& out;
 
   void name(const char* text) const {
@@ -179,19 +192,21 @@ struct WriteField {
     // Grafana Alloy shows a resource, scope or status even if it is empty.
     if (is_metric_data<T> && !value.exists()) return;
     name(field);
-    append_message(value.read(), out);
+    append_message<T>(value.encoded(), scratch, out);
   }
+  // Only one element is decoded at a time, since two bytes may become hundreds.
   template <class T>
-  void messages(uint32_t, const char* field, const Messages<T>& values) const {
-    if (values.empty()) return;
-    name(field);
-    out += '[';
-    const char* separator = "";
-    for (const Lazy<T>& each : values) {
-      out += std::exchange(separator, ",");
-      append_message(each.read(), out);
+  void messages(uint32_t number, const char* field, const Messages<T>&) const {
+    Scratch of_element(1024);
+    bool is_first = true;
+    for (ProtobufReader fields(encoded); fields.next();) {
+      if (fields.field() != number) continue;
+      if (is_first) name(field);
+      out += std::exchange(is_first, false) ? '[' : ',';
+      append_message<T>(fields.bytes(), of_element, out);
+      of_element.reset();
     }
-    out += ']';
+    if (!is_first) out += ']';
   }
   template <class T, class Append>
   void numbers(const char* field, const List<T>& values, Append append) const {
@@ -217,16 +232,22 @@ struct WriteField {
 };
 
 template <class T>
-void append_message(const T& message, std::string& out) {
+void append_message(std::string_view encoded, Scratch& scratch, std::string& out) {
+  // Empty resources, scopes and metrics are no items, so nothing limits the length of their lists.
+  constexpr bool is_listing = listing_field<T> != 0;
+  std::string without_list;
+  for (ProtobufReader fields(encoded); is_listing && fields.next();)
+    if (fields.field() != listing_field<T>) without_list += fields.whole_field();
+  const Lazy<T> message(is_listing ? without_list : encoded, scratch);
   out += '{';
-  T::visit(message, WriteField{out});
+  T::visit(message.read(), WriteField{encoded, scratch, out});
   out += '}';
 }
 
 template <class Item>
 void append(std::string_view encoded, std::string& out) {
   Scratch scratch;
-  append_message(Lazy<Telemetry<Item>>(encoded, scratch).read(), out);
+  append_message<Telemetry<Item>>(encoded, scratch, out);
 }
 
 }  // namespace
