@@ -1,9 +1,11 @@
-"""Tests that one very large log record keeps all exporters together within the memory limit."""
+"""Tests that very large log records, and those that grow as JSON, keep exporters within the memory limit."""
+import tempfile
+import threading
 import unittest
 
 from entrance_test import post
 from http_targets import Quiet, Server
-from peers import Alloy, Story, eventually, free_port
+from peers import Alloy, Story, eventually, free_port, http
 from products_test import MIB, field, peak_bytes
 from sender_shapes_test import is_listening
 
@@ -49,6 +51,72 @@ class LargeItems(Story):
 
     def test_a_record_that_becomes_too_large_is_counted(self):
         self.check(b"\xff" * 19_000_000, "send_failed")
+
+
+class GrowingJson(Story):
+    LIMIT = 128 * MIB
+    EXPORTERS = {
+        "otlphttp": 'encoding = "json"\nclient {\nendpoint = "URL"\ncompression = "none"\ntimeout = "10m"\nheaders = {"X-Scope-OrgID" = "blue"}\n}',
+        "awss3": 'timeout = "10m"\ns3_uploader {\ns3_bucket = "b"\ns3_prefix = "p"\nendpoint = "URL"\ns3_force_path_style = true\n}',
+        "file": 'path = "FOLDER/out"'}
+    # Two bytes become 22.
+    ATTRIBUTES = field(1, field(2, field(2, field(6, b"") * 1900) * 250))
+
+    def start(self, exporter):
+        self.port, self.sizes, self.answers = free_port(), [], threading.Event()
+        self.answers.set()
+        self.addCleanup(self.answers.set)
+        test = self
+
+        class Handler(Quiet):
+            def do_POST(self):
+                test.sizes.append(len(self.rfile.read(int(self.headers["Content-Length"]))))
+                test.answers.wait()
+                self.send_response(200)
+                self.end_headers()
+            do_PUT = do_POST
+        arguments = self.EXPORTERS[exporter].replace("URL", "http://" + self.enter(Server(Handler)).address)
+        config = RECEIVER.format(port=self.port, inputs=f"otelcol.exporter.{exporter}.e.input")
+        config += f'otelcol.exporter.{exporter} "e" {{\n{arguments.replace("FOLDER", str(self.folder))}\n}}\n'
+        self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
+                                      wrap=["env", f"GOMEMLIMIT={self.LIMIT}", "AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b"]))
+        eventually(lambda: is_listening("tcp", self.port))
+
+    def push(self, body):
+        eventually(lambda: post(self.port, "/v1/logs", body) == 200, 60)
+
+    def await_sent(self, records):
+        eventually(lambda: sum(self.alloy.metric_sum(f"otelcol_exporter_{fate}_log_records_total") for fate in ("sent", "send_failed")) == records, 60)
+        self.assertEqual(self.alloy.metric_sum("otelcol_exporter_sent_log_records_total"), records)
+        self.assertLess(peak_bytes(self.alloy.child.pid), self.LIMIT)
+
+    def test_empty_scopes_are_not_all_decoded_at_once(self):
+        for exporter in self.EXPORTERS:
+            with self.subTest(exporter):
+                self.start(exporter)
+                self.push(field(1, field(2, field(2, b"")) + field(2, b"") * 1_400_000))
+                self.await_sent(1)
+
+    def test_a_backlog_waits_for_the_json_that_is_under_way(self):
+        for exporter in ("otlphttp", "awss3"):
+            with self.subTest(exporter):
+                self.start(exporter)
+                self.answers.clear()
+                for _ in range(12):
+                    self.push(self.ATTRIBUTES)
+                eventually(lambda: self.sizes)
+                self.assertEqual(len(self.sizes), 1)
+                self.answers.set()
+                self.await_sent(12 * 250)
+                self.assertEqual(len(self.sizes), 12)
+
+    def test_a_record_beyond_the_size_of_a_piece_reaches_its_tenant(self):
+        self.start("otlphttp")
+        tenants = self.alloy.url("/api/v1/cost?signal=logs&by=__tenant_id__")
+        http(tenants)  # This begins the counting.
+        self.push(field(1, field(2, field(2, field(5, field(1, b'"' * 19_000_000))))))
+        self.await_sent(1)
+        eventually(lambda: "blue" in http(tenants)[1])
 
 
 if __name__ == "__main__":

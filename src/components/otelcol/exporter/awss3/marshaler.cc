@@ -99,11 +99,12 @@ std::string_view suffix_of(Marshaler marshaler) {
 
 Result<std::string> marshal(Marshaler marshaler, otlp::Signal signal, std::string_view encoded,
                             OutputBudget& budget) {
-  // Only Sumo Logic's format repeats data and needs the budget. Others stay one object of any size.
+  // Only Sumo Logic's format repeats data. Others stay one object of any size.
   if (marshaler == Marshaler::otlp_proto) return std::string(encoded);
   if (marshaler == Marshaler::otlp_json) {
     std::string json;
     wire::append_otlp_json(signal, encoded, json);
+    budget.take_uncut(json.size());
     return json;
   }
   if (signal != otlp::Signal::logs) {

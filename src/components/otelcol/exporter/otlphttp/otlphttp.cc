@@ -58,7 +58,8 @@ struct Arguments {
   }
 };
 
-class HttpSender final : public RequestSender, public cost::ConfiguredTenant {
+// Passes protobuf on as a RequestSender, and writes JSON as a PieceWriter.
+class HttpSender final : public RequestSender, public PieceWriter, public cost::ConfiguredTenant {
  public:
   HttpSender(std::unique_ptr<HttpPoster> poster, Arguments arguments, const Options& component)
       : ConfiguredTenant(in(arguments.client.headers)),
@@ -68,19 +69,32 @@ class HttpSender final : public RequestSender, public cost::ConfiguredTenant {
         clock_(component.clock),
         logger_(component.logger) {}
 
-  Task<std::optional<Refusal>> send(ExportRequest request, StopToken stop) override {
-    HttpPoster::Post post{.url = arguments_.url(request.signal),
-                          .body = request.encoded,
-                          .content_type = "application/x-protobuf",
-                          .client = request.client};
-    if (is_compressed_) post.body = with_resources_together(request.encoded);
+  Sending send(ExportRequest request, StopToken stop) override {
+    return post(std::move(request), std::nullopt, std::move(stop));
+  }
+
+  Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
+    std::string memory;
     std::string json;
-    if (arguments_.encoding == "json") {
-      std::string memory;
-      wire::append_otlp_json(request.signal, post.body.joined(memory), json);
-      post.body = json;
-      post.content_type = "application/json";
-    }
+    wire::append_otlp_json(piece.signal, body_of(piece).joined(memory), json);
+    budget.take_uncut(json.size());
+    return post(piece, std::move(json), std::move(stop));
+  }
+  bool repeats_resources(otlp::Signal) const override { return false; }
+  bool has_ceiling() const override { return false; }
+  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
+
+ private:
+  net::Pieces body_of(const ExportRequest& request) const {
+    if (is_compressed_) return with_resources_together(request.encoded);
+    return request.encoded;
+  }
+
+  Sending post(ExportRequest request, std::optional<std::string> json, StopToken stop) {
+    HttpPoster::Post post{.url = arguments_.url(request.signal),
+                          .body = json ? net::Pieces(*json) : body_of(request),
+                          .content_type = json ? "application/json" : "application/x-protobuf",
+                          .client = request.client};
     const std::string url = post.url;
     const auto response = co_await poster_->send(std::move(post), std::move(stop));
     if (!response) co_return refusal_of(response.error());
@@ -88,9 +102,6 @@ class HttpSender final : public RequestSender, public cost::ConfiguredTenant {
     co_return judge_partial_success(request, *response, logger_);
   }
 
-  otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
-
- private:
   const std::unique_ptr<HttpPoster> poster_;
   const Arguments arguments_;
   const bool is_compressed_;
@@ -137,8 +148,9 @@ class OtlpHttpExporter final : public ExporterComponent<Arguments> {
                                              {"server_port", url.port()},
                                              {"url_path", url.path}});
     }
-    return BoundedSender::passing_otlp(
-        std::make_shared<HttpSender>(std::move(poster), arguments, options()));
+    const auto sender = std::make_shared<HttpSender>(std::move(poster), arguments, options());
+    return arguments.encoding == "json" ? BoundedSender::writing(sender)
+                                        : BoundedSender::passing_otlp(sender);
   }
 };
 

@@ -1,5 +1,5 @@
-// The two kinds of sender that an exporter may use. A sender for a format other than OTLP always
-// has an output budget.
+// The two kinds of sender that an exporter may use. A sender for a format other than protobuf OTLP
+// always has an output budget.
 #pragma once
 
 #include <memory>
@@ -11,11 +11,11 @@ namespace alloy::otelcol {
 
 class BoundedSender {
  public:
-  // Makes a sender for a backend that has its own format instead of OTLP.
+  // Makes a sender for a backend that has its own format, or takes OTLP as JSON.
   static BoundedSender writing(std::shared_ptr<PieceWriter> writer) {
     return {std::move(writer), nullptr};
   }
-  // For OTLP backends, whose output is no larger than the request and so needs no budget.
+  // For OTLP as protobuf, which is no larger than the request and so needs no budget.
   static BoundedSender passing_otlp(std::shared_ptr<RequestSender> sender) {
     return {nullptr, std::move(sender)};
   }

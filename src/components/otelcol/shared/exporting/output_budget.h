@@ -65,12 +65,16 @@ class OutputBudget {
     if (!is_exceeded()) taken_ += std::min(bytes, bytes_max_ + 1);
     return !is_exceeded();
   }
+  // Charges output that repeats nothing, and so needn't be cut. It never exceeds the budget, but
+  // later pieces wait for it.
+  void take_uncut(size_t bytes) { uncut_ += bytes; }
   bool is_exceeded() const { return taken_ > bytes_max_; }
-  size_t taken() const { return taken_; }
+  size_t taken() const { return taken_ + uncut_; }
 
  private:
   const size_t bytes_max_;
   size_t taken_ = 0;
+  size_t uncut_ = 0;
 };
 
 class OutputText {

@@ -2,6 +2,7 @@
 // place, since their sizes are what counts. The numbers of the fields are those of OTLP.
 #include <forward_list>
 
+#include "components/otelcol/shared/exporting/piecewise_sender.h"
 #include "components/otelcol/shared/exporting/queue_record.h"
 #include "components/otelcol/shared/exporting/request_transport.h"
 #include "services/cost/tally.h"
@@ -105,8 +106,10 @@ void RequestTransport::itemize(const queue::Record& record, cost::Tally& tally) 
   const auto client = otlp::decode_client(content.client);
   const auto* const passed_on = client ? client->find(cost::tenant_header) : nullptr;
   std::string_view tenant;
-  if (const auto* own = dynamic_cast<const cost::ConfiguredTenant*>(options_.sender.get()))
-    tenant = own->tenant;
+  const auto* own = dynamic_cast<const cost::ConfiguredTenant*>(options_.sender.get());
+  if (const auto* piecewise = dynamic_cast<const PiecewiseSender*>(options_.sender.get()))
+    own = dynamic_cast<const cost::ConfiguredTenant*>(&piecewise->writer());
+  if (own != nullptr) tenant = own->tenant;
   if (passed_on != nullptr && !passed_on->empty()) tenant = passed_on->front();
   constexpr std::array signals = {cost::Signal::traces, cost::Signal::metrics, cost::Signal::logs};
   tally.begin(signals[static_cast<size_t>(options_.signal)], cost::otlp_family, tenant);
