@@ -5,7 +5,6 @@
 #include <ranges>
 
 #include "components/otelcol/exporter/prometheus_endpoint/point_values.h"
-#include "signals/otlp/batch_cost.h"
 #include "signals/otlp/pieces.h"
 
 namespace alloy::otelcol::exporter_prometheus_endpoint {
@@ -60,8 +59,9 @@ LabelMap identity_of(const otlp::Attributes& resource) {
 
 class PointReader {
  public:
+  // If `keep` is null, the points are only charged.
   PointReader(const Labelling& labelling, otlp::RequestBudget budget,
-              const std::function<void(ReadMetric)>& keep)
+              const std::function<void(ReadMetric)>* keep)
       : labelling_(labelling), budget_(budget), keep_(keep) {
     for (const auto& [name, value] : labelling.const_labels)
       constant_[labelling.naming.label_name(name)] = value;
@@ -71,6 +71,26 @@ class PointReader {
         .help = "Target metadata"};
   }
 
+  Result<ReadRequest> read(const otlp::Batch& batch) {
+    const auto read = [this](std::string_view encoded) {
+      Scratch scratch;
+      const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
+      for (const auto& resource : metrics.read().resources) add_resource(resource.read());
+      return !budget_.is_exceeded();
+    };
+    // Decoded points stay in the scratch memory, at up to forty times their size.
+    constexpr size_t decoded_bytes_max = 512 << 10;
+    if (batch.encoded.size() <= 2 * decoded_bytes_max) {
+      read(batch.encoded);
+    } else {
+      otlp::for_each_piece(batch.signal, batch.encoded, {.bytes = decoded_bytes_max},
+                           [&](const otlp::Part& piece) { return read(piece.encoded); });
+    }
+    TRY(budget_.check());
+    return std::move(read_);
+  }
+
+ private:
   void add_resource(const otlp::ResourceItems<otlp::Metric>& resource) {
     const otlp::Attributes& attributes = resource.resource.read().attributes;
     const LabelMap identity = identity_of(attributes);
@@ -89,13 +109,6 @@ class PointReader {
     if (pieces_ > before) add_target_info(identity, attributes);
   }
 
-  bool is_exceeded() const { return budget_.is_exceeded(); }
-  Result<ReadRequest> finish() {
-    TRY(budget_.check());
-    return std::move(read_);
-  }
-
- private:
   // The values of attributes that get the same name are joined, as the specification says.
   LabelMap labels_of(const otlp::Attributes& attributes, bool skips_service = false) const {
     LabelMap labels;
@@ -156,8 +169,9 @@ class PointReader {
     ReadMetric made{.name = labelling_.naming.metric_name(metric.name, metric.unit, kind),
                     .help = std::string(metric.description),
                     .type = type};
-    // All points are charged first, or a metric that is refused would fill the page before.
-    budget_.add_bytes(data.points.size() * (shared_bytes_ + made.name.size()));
+    const size_t point_bytes = sizeof(ReadMetric::Point) + shared_bytes_ + made.name.size();
+    budget_.add_bytes(data.points.size() * point_bytes);
+    if (keep_ == nullptr) return;
     for (const auto& point : data.points) {
       if (budget_.is_exceeded()) return;
       if (made.name.empty() || !add_point(point.read(), made)) ++read_.invalid;
@@ -168,7 +182,7 @@ class PointReader {
 
   void end_piece(ReadMetric& metric) {
     if (metric.points.empty()) return;
-    keep_({metric.name, metric.help, metric.type, std::exchange(metric.points, {})});
+    (*keep_)({metric.name, metric.help, metric.type, std::exchange(metric.points, {})});
     piece_bytes_ = 0;
     ++pieces_;
   }
@@ -190,14 +204,13 @@ class PointReader {
     values->start_ns = point.start_time_unix_nano;
     values->time_ns = point.time_unix_nano;
     metric.points.push_back({pack(of_resource_, own, of_scope_), *std::move(values), is_gone});
-    budget_.add_bytes(sizeof(ReadMetric::Point));
     piece_bytes_ += sizeof(ReadMetric::Point) + metric.points.back().labels.size();
     return true;
   }
 
   const Labelling& labelling_;
   otlp::RequestBudget budget_;
-  const std::function<void(ReadMetric)>& keep_;
+  const std::function<void(ReadMetric)>* const keep_;
   size_t piece_bytes_ = 0;
   size_t pieces_ = 0;
   LabelMap constant_;
@@ -212,27 +225,9 @@ class PointReader {
 Result<ReadRequest> read_points(const otlp::Batch& batch, const Labelling& labelling,
                                 otlp::RequestBudget budget,
                                 const std::function<void(ReadMetric)>& keep) {
-  // An estimate refuses most oversized requests before any work is done.
-  if (otlp::RequestBudget estimate = budget;
-      labelling.has_resource_labels && !estimate.add_bytes(otlp::repeated_bytes(batch))) {
-    TRY(estimate.check());
-  }
-  PointReader reader(labelling, budget, keep);
-  const auto read = [&reader](std::string_view encoded) {
-    Scratch scratch;
-    const otlp::Lazy<otlp::Telemetry<otlp::Metric>> metrics(encoded, scratch);
-    for (const auto& resource : metrics.read().resources) reader.add_resource(resource.read());
-    return !reader.is_exceeded();
-  };
-  // Decoded points stay in the scratch memory, at up to forty times their size.
-  constexpr size_t decoded_bytes_max = 512 << 10;
-  if (batch.encoded.size() <= 2 * decoded_bytes_max) {
-    read(batch.encoded);
-  } else {
-    otlp::for_each_piece(batch.signal, batch.encoded, {.bytes = decoded_bytes_max},
-                         [&](const otlp::Part& piece) { return read(piece.encoded); });
-  }
-  return reader.finish();
+  // The whole request is charged first, or one that is refused would fill the page before.
+  TRY(PointReader(labelling, budget, nullptr).read(batch));
+  return PointReader(labelling, budget, &keep).read(batch);
 }
 
 }  // namespace alloy::otelcol::exporter_prometheus_endpoint

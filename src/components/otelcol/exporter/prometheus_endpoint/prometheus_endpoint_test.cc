@@ -126,15 +126,20 @@ TEST_CASE(
             .contains("Content-Encoding: gzip"));
 }
 
-TEST_CASE("a metric whose points repeat too much is refused before any of them is served") {
+TEST_CASE("a request whose points repeat too much is refused before any of them is served") {
   std::string name = "m";
   std::string attributes = attribute("a", "");
   SUBCASE("many small labels") {
     for (int i = 0; i < 3000; ++i) attributes += "," + attribute(fmt::format("k{}", i), "");
   }
   SUBCASE("a long name") { name.resize(100'000, 'm'); }
+  std::string between = "},{";
+  SUBCASE("many metrics of one point each") {
+    attributes = attribute("a", std::string(100'000, 'x'));
+    between = R"(}]}},{"name":"m","gauge":{"dataPoints":[{)";
+  }
   std::string points = R"("asInt":"1")";
-  for (int i = 1; i < 5000; ++i) points += R"(},{"asInt":"1")";
+  for (int i = 1; i < 5000; ++i) points += between + R"("asInt":"1")";
   const auto encoded = wire::otlp_from_json(
       otlp::Signal::metrics,
       fmt::format(R"({{"resourceMetrics":[{{"scopeMetrics":[{{"scope":{{"attributes":[{}]}},)"
