@@ -24,11 +24,13 @@ struct PartCounter final : MetricsReceiver {
     }
     for (const Exemplar& exemplar : batch.exemplars)
       series.insert(name_of(store, *exemplar.series));
+    exemplars += batch.exemplars.size();
     return {};
   }
 
   const SeriesStore& store;
   std::set<std::string> series;
+  size_t exemplars = 0;
   std::map<std::string, std::map<int64_t, size_t>> parts;
 };
 
@@ -81,6 +83,26 @@ TEST_CASE_FIXTURE(RunningBudget, "prometheus.budget drops the exemplars of refus
                                 {unknown.get(), {}, 1, time_ms}};
   REQUIRE(receiver_of(harness)->receive({.samples = {}, .exemplars = exemplars}).has_value());
   CHECK(backend->series == std::set<std::string>{"a"});
+  CHECK(harness.metric("alloy_prometheus_budget_dropped_exemplars_total") == 2);
+}
+
+TEST_CASE_FIXTURE(RunningBudget, "an exemplar passes with the sample that admits its series") {
+  const auto backend = std::make_shared<PartCounter>(store);
+  harness.variables().set("next", encapsulate<MetricsReceiver>(backend));
+  REQUIRE(update("max_series = 10").has_value());
+  harness.start();
+  const BatchTargetScope scope(nullptr, nullptr, {.may_be_partial = true});
+  // The histogram is refused until its size is known, and its exemplar is older than that.
+  const SeriesRef series[] = {series_named(store, "a"), series_named(store, "h_bucket,le=1")};
+  const Exemplar exemplars[] = {{series[0].get(), {}, 1, time_ms},
+                                {series[1].get(), {}, 1, time_ms}};
+  for (size_t scrape = 0; scrape < 3; ++scrape, time_ms += 20'000) {
+    const Sample samples[] = {{series[0].get(), time_ms, 1}, {series[1].get(), time_ms, 1}};
+    REQUIRE(receiver_of(harness)->receive({.samples = samples, .exemplars = exemplars}));
+    CHECK(std::exchange(backend->exemplars, 0) == (scrape < 2 ? 1 : 2));
+    pass(20s);
+  }
+  CHECK(harness.metric("alloy_prometheus_budget_dropped_exemplars_total") == 2);
 }
 
 TEST_CASE("histograms from shards are whole at each timestamp, and never exceed a budget") {

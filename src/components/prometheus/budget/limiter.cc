@@ -36,11 +36,6 @@ bool has_arrived(const BatchFacts& facts) {
          (facts.previous_scrape_ms != 0 && gap_ms > facts.scrape_interval / 1ms * 3 / 2);
 }
 
-// An exemplar takes no place in a budget, so it may only follow a series that has one.
-void drop_stray_exemplars(std::vector<Exemplar>& exemplars, const Ledger& ledger) {
-  std::erase_if(exemplars, [&](const Exemplar& each) { return !ledger.is_admitted(*each.series); });
-}
-
 // The part of a batch that is within the budgets, or the part that is over them.
 struct BatchSide {
   void add(const MetricBatch& batch, const auto& belongs) {
@@ -67,6 +62,15 @@ struct BatchSide {
   std::vector<SeriesMetadata> metadata;
 };
 
+// An exemplar takes no place in a budget, so it follows a series that has one, whatever its time.
+void sort_exemplars(const MetricBatch& batch, const Ledger& ledger, BatchSide& within,
+                    BatchSide& over) {
+  const auto has_place = [&](const Exemplar& each) { return ledger.is_admitted(*each.series); };
+  within.exemplars.clear();
+  std::ranges::copy_if(batch.exemplars, std::back_inserter(within.exemplars), has_place);
+  std::erase_if(over.exemplars, has_place);
+}
+
 }  // namespace
 
 Result<> Arguments::validate() const {
@@ -89,6 +93,9 @@ Limiter::Limiter(const Options& options)
       dropped_(options.metrics.counter("alloy_prometheus_budget_dropped_samples_total",
                                        "Samples that were dropped for being over a budget.",
                                        flow::left_out(flow::metrics, "over_budget"))),
+      dropped_exemplars_(options.metrics.counter(
+          "alloy_prometheus_budget_dropped_exemplars_total",
+          "Exemplars that weren't forwarded, as their series had no place.")),
       store_(options.services.get<SeriesStore>()),
       ledger_(store_),
       headroom_(Headroom::Use::in_turn) {}
@@ -180,8 +187,8 @@ Result<> Limiter::take(const MetricBatch& batch) {
   BatchSide within;
   BatchSide over;
   within.add(batch, std::not_fn(std::bind_front(&Ledger::is_refused, &ledger_)));
-  drop_stray_exemplars(within.exemplars, ledger_);
   if (overflow_.has_receivers()) over.add(batch, std::bind_front(&Ledger::is_refused, &ledger_));
+  sort_exemplars(batch, ledger_, within, over);
   // An overflow total must not cover the time in which another node forwarded the series.
   std::vector<Sample> returned;
   if (shares_targets_ && has_arrived(facts)) {
@@ -200,7 +207,9 @@ Result<> Limiter::take(const MetricBatch& batch) {
   if (!returned.empty()) pass_overflow(BatchSide().in_place_of(batch), returned);
   const size_t overflowed =
       overflow_.has_receivers() ? pass_overflow(over.in_place_of(batch), markers) : 0;
-  if (!comes_again) dropped_.add(static_cast<double>(excess - overflowed));
+  if (comes_again) return taken;
+  dropped_.add(static_cast<double>(excess - overflowed));
+  dropped_exemplars_.add(static_cast<double>(batch.exemplars.size() - within.exemplars.size()));
   return taken;
 }
 

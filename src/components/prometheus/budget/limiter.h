@@ -118,6 +118,7 @@ class Limiter final : public outgoing::SamplesRelay, public remote_write::KnowsA
   Clock& clock_;
   const SteadyTime created_ = clock_.steady();
   Counter& dropped_;
+  Counter& dropped_exemplars_;
   SeriesStore& store_;
   Fanout<MetricBatch> overflow_;
   Mutex mutex_;
