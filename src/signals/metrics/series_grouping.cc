@@ -10,6 +10,7 @@
 #include "base/ascii.h"
 #include "base/contains.h"
 #include "base/text.h"
+#include "signals/metrics/query_reader.h"
 
 namespace alloy {
 namespace {
@@ -56,6 +57,22 @@ bool names_up(const LogSelector::Matcher& matcher) {
   return false;
 }
 
+// LogSelector only knows double quotes, whereas PromQL's values may have backticks or single ones.
+Result<LogSelector> parse_braces(std::string_view text) {
+  Result<LogSelector> plain = LogSelector::parse(text);
+  if (plain || text.find_first_of("`'") == std::string_view::npos) return plain;
+  text = trim(text);
+  const auto token = take_query_token(text, QueryLanguage::promql);
+  if (!token || token->kind != QueryToken::Kind::selector || !token->name.empty()) return plain;
+  std::string braces = "{";
+  for (const QueryToken::Matcher& each : token->matchers) {
+    if (each.written_name != each.name) return plain;
+    if (braces.size() > 1) braces += ", ";
+    braces += fmt::format("{}{}{}", each.name, each.operation, quote(each.value));
+  }
+  return LogSelector::parse(fmt::format("{}}}{}", braces, text));
+}
+
 }  // namespace
 
 Result<SeriesSelector> SeriesSelector::parse(std::string_view text) {
@@ -74,7 +91,7 @@ Result<SeriesSelector> SeriesSelector::parse(std::string_view text) {
   // Blanks in place of the name keep the columns in error messages right.
   std::string rest(text);
   rest.replace(begin, end - begin, end - begin, ' ');
-  TRY(const LogSelector parsed, LogSelector::parse(rest));
+  TRY(const LogSelector parsed, parse_braces(rest));
   if (parsed.has_filters()) return fail("nothing may follow the closing brace", ErrorKind::invalid);
   selector.matchers_.insert(selector.matchers_.end(), parsed.matchers().begin(),
                             parsed.matchers().end());

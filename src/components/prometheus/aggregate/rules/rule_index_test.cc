@@ -20,6 +20,17 @@ RulePointer rule_matching(std::string match) {
 
 }  // namespace
 
+TEST_CASE("the match of a rule may have all of PromQL's strings") {
+  const auto selector = SeriesSelector::parse(R"(m{a=~`\d"`, b='"', c="`"} )");
+  REQUIRE(selector);
+  const Label labels[] = {{"__name__", "m"}, {"a", "1\""}, {"b", "\""}, {"c", "`"}};
+  CHECK(selector->matches(labels));
+  CHECK_FALSE(selector->matches(std::span(labels).first(3)));
+  CHECK(SeriesSelector::parse("{a=~`(`}").error().message().contains("missing closing )"));
+  for (const char* wrong : {"{a=`b}", "{a=`b`} x", "{a=`b`, c}", "{a=`b`} |= \"c\""})
+    CHECK_FALSE(SeriesSelector::parse(wrong));
+}
+
 TEST_CASE("the index of rules misses no series that a pattern matches") {
   for (const char* pattern :
        {"ab",      "ab?",    "ab*c",   "ab{0}",  "ab+",      "ab|b",   "(ab|b)",  "(ab)?",
