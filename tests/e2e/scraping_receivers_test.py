@@ -301,6 +301,13 @@ class KafkaMetrics(ReceiverStory):
         self.collect("kafkametrics", {"brokers": [cluster.brokers], "scrapers": ["topics"]})
         self.wait_for_health("unhealthy", "a topic's name has more than 249 bytes")
 
+    def test_the_memory_limit_caps_the_partitions(self):
+        cluster = self.enter(KafkaCluster(jars=None))
+        for number in range(33):
+            cluster.topic(f"t{number}", 1000)
+        self.collect("kafkametrics", {"brokers": [cluster.brokers], "scrapers": ["topics"]}, "GOMEMLIMIT=32MiB")
+        self.wait_for_health("unhealthy", "the wanted topics have more than 32768 partitions")
+
     def test_a_silent_broker_does_not_hold_up_the_stop(self):
         with socket.create_server(("127.0.0.1", 0)) as silent:
             self.collect("kafkametrics", {"brokers": [f"127.0.0.1:{silent.getsockname()[1]}"], "scrapers": ["brokers"],

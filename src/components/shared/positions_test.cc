@@ -100,6 +100,16 @@ TEST_CASE("a positions file that can't be understood is refused once, a missing 
   CHECK(std::filesystem::exists(path + ".damaged"));
 }
 
+TEST_CASE("a positions file that is too large to be read is set aside") {
+  const TestFolder folder;
+  const std::string path = folder.path + "/positions.yml";
+  std::ofstream(path) << "positions: {}\n";
+  std::filesystem::resize_file(path, file_bytes_max + 1);
+  CHECK(PositionsFile::open(path, nullptr).error().message().contains("larger than"));
+  CHECK(std::filesystem::exists(path + ".damaged"));
+  CHECK(PositionsFile::open(path, nullptr).has_value());
+}
+
 TEST_CASE("a position isn't saved until the queues have synced its lines") {
   bool is_synced = false;
   bool is_written = false;
