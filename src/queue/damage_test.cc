@@ -173,6 +173,16 @@ TEST_CASE("an end that is gone is counted, also when nothing else is left") {
   check_what_is_left(f);
 }
 
+TEST_CASE("a foreign file with the highest name of a segment disturbs nothing") {
+  Fixture f;
+  f.files.contents["q/ffffffffffffffff.segment"] = std::make_shared<std::string>(400, 'x');
+  f.open();
+  CHECK(read_all(*f.log).size() == record_count);
+  f.append("new");
+  f.open();
+  CHECK(read_all(*f.log) == std::vector<std::string>{"new"});
+}
+
 TEST_CASE("without the file that says where it ends a log is read all the same") {
   Fixture f;
   f.log.reset();

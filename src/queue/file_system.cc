@@ -120,7 +120,8 @@ class RealFileSystem final : public FileSystem {
     const int flags = mode == OpenMode::read_only    ? O_RDONLY
                       : mode == OpenMode::read_write ? O_RDWR
                                                      : O_RDWR | O_CREAT;
-    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
+    // Without O_NONBLOCK, a named pipe in the folder would hold the start for ever.
+    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC | O_NONBLOCK, 0600);
     if (descriptor < 0) return fail_errno("opening", path);
     return std::make_unique<RealFile>(descriptor, path);
   }

@@ -98,6 +98,8 @@ std::optional<uint64_t> parse_segment_file_name(std::string_view name) {
   if (error != std::errc() || end != name.data() + name.size() || name.size() != name_digits) {
     return std::nullopt;
   }
+  // No queue counts that far, and the numbers behind such a foreign file would overflow.
+  if (sequence > INT64_MAX) return std::nullopt;
   return sequence;
 }
 

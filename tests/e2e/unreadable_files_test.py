@@ -2,7 +2,7 @@
 import os
 import unittest
 
-from peers import Alloy, Story, eventually
+from peers import Alloy, Story, eventually, free_port
 
 CONFIG = """
 local.file_match "all" {{
@@ -70,6 +70,19 @@ class UnreadableFiles(Story):
         os.chmod(file, 0o600)
         for component in READERS:
             wait_for(component, "healthy")
+
+    def test_a_foreign_entry_in_a_queue_ends_no_start(self):
+        queue = self.folder / "storage/loki.write.w/queue"
+        locked, piped = queue / "00000001-0000000000000001", queue / "00000002-0000000000000001"
+        piped.mkdir(parents=True)
+        os.mkfifo(piped / "0000000000000009.segment")
+        (queue / "00000003-0000000000000001").write_text("a plain file")
+        locked.mkdir(0)
+        self.addCleanup(os.chmod, locked, 0o700)
+        alloy = self.enter(Alloy(self.folder, 'loki.write "w" {\nendpoint { url = "http://127.0.0.1:%d/" }\n}' % free_port(), wrap=AS_USER))
+        self.assertIn(f"listing {locked}: Permission denied", alloy.log())
+        self.assertEqual(alloy.stop(), 0)
+        self.assertTrue(locked.exists())
 
 
 if __name__ == "__main__":

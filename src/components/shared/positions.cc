@@ -142,10 +142,12 @@ Result<std::unique_ptr<PositionsFile>> PositionsFile::open(std::string path,
                                                            outgoing::StoredData* stored) {
   Positions positions;
   auto text = read_file(path, file_bytes_max);
-  const bool is_too_large = !text && text.error().kind() == ErrorKind::full;
-  if (!text && !is_too_large && text.error().kind() != ErrorKind::not_found)
+  std::error_code ignored;
+  const bool is_foreign = !text && (text.error().kind() == ErrorKind::full ||
+                                    std::filesystem::is_directory(path, ignored));
+  if (!text && !is_foreign && text.error().kind() != ErrorKind::not_found)
     return std::unexpected(std::move(text).error());
-  if (text || is_too_large) {
+  if (text || is_foreign) {
     auto parsed = text ? parse_positions(*text) : std::unexpected(text.error());
     if (!parsed) {
       // The damaged file is renamed, so that it can be repaired but doesn't make every start fail.

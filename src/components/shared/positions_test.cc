@@ -110,6 +110,14 @@ TEST_CASE("a positions file that is too large to be read is set aside") {
   CHECK(PositionsFile::open(path, nullptr).has_value());
 }
 
+TEST_CASE("a folder in place of a positions file is set aside") {
+  const TestFolder folder;
+  const std::string path = folder.path + "/positions.yml";
+  std::filesystem::create_directory(path);
+  CHECK_FALSE(PositionsFile::open(path, nullptr).has_value());
+  CHECK(PositionsFile::open(path, nullptr).has_value());
+}
+
 TEST_CASE("a position isn't saved until the queues have synced its lines") {
   bool is_synced = false;
   bool is_written = false;

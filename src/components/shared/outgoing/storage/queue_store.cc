@@ -46,7 +46,8 @@ std::vector<LogName> find_logs(const std::string& folder, const std::vector<std:
 // Checks that the files can be opened, since recovery would discard the others as damaged.
 Result<> check_access(queue::FileSystem& files, const std::string& folder) {
   std::vector<std::unique_ptr<queue::File>> open_files;
-  for (const std::string& name : files.list(folder).value_or(std::vector<std::string>())) {
+  TRY(const auto names, files.list(folder));
+  for (const std::string& name : names) {
     const std::string path = fmt::format("{}/{}", folder, name);
     if (queue::parse_segment_file_name(name)) {
       TRY(files.open(path, queue::OpenMode::read_only));
