@@ -223,6 +223,10 @@ Task<> Service::begin(std::shared_ptr<Connection> connection, StopToken stop) {
       connection->conversation->received.clear();
     }
   }
+  // New arguments have no cache yet, and the server may offer nothing that loads.
+  if (std::error_code ignored;
+      is_loaded_ && !std::filesystem::exists(connection->cache_path, ignored))
+    keep(*connection);
   co_await report(connection, stop);
   // Grafana Alloy also registers again at its start, after the first poll.
   if (!std::exchange(has_begun_, true)) co_await register_again(connection, stop);

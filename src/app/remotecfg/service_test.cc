@@ -200,6 +200,21 @@ TEST_CASE("the cache of former arguments gives way once the server answers again
   serve("v2");
 }
 
+TEST_CASE("the running configuration is cached for new arguments, although the server's fails") {
+  Fixture fixture;
+  const std::string good = file_component("a", "/dev/null");
+  fixture.server.set(std::string(get_config), configuration(good, "h1"));
+  fixture.start();
+  REQUIRE(wait_until([&] { return fixture.has_reported(good); }));
+  fixture.server.set(std::string(get_config), configuration("broken {", "h2"));
+  fixture.configure_as("other");
+  CHECK(wait_until([&] {
+    const std::filesystem::directory_iterator files(fixture.folder / "data/remotecfg");
+    return std::ranges::count_if(
+               files, [](const auto& file) { return !file.path().has_extension(); }) == 2;
+  }));
+}
+
 TEST_CASE("a configuration that was taken away doesn't come back with the next start") {
   Fixture fixture;
   const std::string path = fixture.folder / "file";
