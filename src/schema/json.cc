@@ -58,11 +58,6 @@ Typing typing_of(const MemberType& type) {
   return inner->kind == MemberKind::custom ? Typing::capsule : Typing::plain;
 }
 
-// A module's arguments don't declare which are secret, so this is guessed from their names.
-bool is_secret_name(std::string_view name) {
-  return name != "key" && (carries_credentials(name) || name.ends_with("connection_string"));
-}
-
 Value shown_under(std::string_view name, const Value& value, Typing typing) {
   if (typing != Typing::none || !is_secret_name(name)) return value;
   // An object with a secret-named member, such as a login, isn't masked as a whole.
@@ -414,6 +409,10 @@ LazyJson lazy_attributes_json(const Object& object) {
   }
   json.tail() += ']';
   return json;
+}
+
+bool is_secret_name(std::string_view name) {
+  return name != "key" && (carries_credentials(name) || name.ends_with("connection_string"));
 }
 
 }  // namespace alloy

@@ -28,6 +28,9 @@ LazyJson lazy_attributes_json(const Object& object);
 // Appends {"type":…,"value":…}.
 Result<> append_value_json(std::string& out, const Value& value);
 
+// A module's arguments don't declare which are secret, so this is guessed from their names.
+bool is_secret_name(std::string_view name);
+
 template <Structure T>
 Result<std::string> body_json(const T& object) {
   std::string out;

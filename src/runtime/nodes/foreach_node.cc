@@ -30,7 +30,7 @@ struct ForeachArguments {
         optional<&ForeachArguments::id>("id", "Field that identifies an item."),
         optional<&ForeachArguments::hash_string_id>(
             "hash_string_id",
-            "Whether to hash texts for the names of the children. One with a password always is."),
+            "Whether to hash texts for the names of the children. A credential always is."),
         optional<&ForeachArguments::enable_metrics>(
             "enable_metrics", "Whether to export the metrics of the children."));
   }
@@ -55,8 +55,9 @@ std::vector<std::string> name_children(const ForeachArguments& arguments, const 
   for (const Value& item : arguments.collection) {
     const Value identity = identity_of(item, arguments.id, logger);
     spelled.push_back(item_fingerprint(identity, arguments.hash_string_id));
-    fingerprints.push_back(has_password(identity) ? item_fingerprint(identity, true)
-                                                  : spelled.back());
+    const bool is_secret =
+        has_password(identity) || is_secret_name(item.is_string() ? arguments.var : arguments.id);
+    fingerprints.push_back(is_secret ? item_fingerprint(identity, true) : spelled.back());
   }
   take_over_former_folders(folder, fingerprints, spelled, logger);
   return child_names(fingerprints);
