@@ -67,11 +67,44 @@ Result<> check_server_block(const runtime::ConfigSource& next,
       fmt::format("{}; if that is meant, remove {}/{}", problem, storage_path, server_guard_file));
 }
 
+std::string shut_emptied_server_block(runtime::ConfigSource& first,
+                                      const std::string& storage_path) {
+  // Probes stay open, or the program would be restarted for ever and collect nothing.
+  constexpr const char* shut_block =
+      R"(// This stands in for the emptied file until a reload is requested.
+http {
+	auth {
+		basic {
+			username = ""
+			password = sys.env("")
+		}
+
+		filter {
+			paths                       = ["/-/ready", "/-/healthy"]
+			authenticate_matching_paths = false
+		}
+	}
+}
+)";
+  const convert::KnownGuards stored = StoredGuards(storage_path, server_guard_file).names();
+  const auto former = stored.find("http");
+  if (former == stored.end() || std::ranges::any_of(first.files, configures_server)) return "";
+  for (syntax::SourcePointer& file : first.files) {
+    if (file->name != former->second || !has_no_blocks(file)) continue;
+    file = syntax::make_source(file->name, shut_block);
+    return file->name +
+           " had the block http and has lost all its blocks, so the server refuses everybody; if "
+           "that is meant, delete the file or send SIGHUP";
+  }
+  return "";
+}
+
 std::vector<std::string> remember_server_block(std::span<const syntax::SourcePointer> in_force,
                                                const std::string& storage_path) {
   if (in_force.empty()) return {};
   convert::KnownGuards guards;
-  if (std::ranges::any_of(in_force, configures_server)) guards.emplace("http", "");
+  if (const auto file = std::ranges::find_if(in_force, configures_server); file != in_force.end())
+    guards.emplace("http", (*file)->name);
   return StoredGuards(storage_path, server_guard_file).replace(std::move(guards));
 }
 

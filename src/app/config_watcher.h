@@ -25,7 +25,11 @@ bool has_lost_server_block(std::span<const syntax::SourcePointer> files,
 Result<> check_server_block(const runtime::ConfigSource& next,
                             std::span<const syntax::SourcePointer> in_force,
                             const std::string& storage_path);
-// Stores what check_server_block() needs at the next start. Blocks, and returns warnings.
+// A writer that failed before a start may have emptied the file that had the `http` block. This
+// gives that file a block which refuses everybody, and returns a warning if so. Blocks.
+std::string shut_emptied_server_block(runtime::ConfigSource& first,
+                                      const std::string& storage_path);
+// Stores what the two functions above need at the next start. Blocks, and returns warnings.
 std::vector<std::string> remember_server_block(std::span<const syntax::SourcePointer> in_force,
                                                const std::string& storage_path);
 

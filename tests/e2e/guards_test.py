@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import textwrap
@@ -145,6 +146,17 @@ class Guards(Story):
                               [f"foreach.all/{name}" for name in (*names, "foreach_nginx_1_sha256_2_1")])
         self.assertEqual({name: (folder / name / "data").read_text() for name in names}, names)
         self.assertNotIn("PRIVATE", alloy.log() + json.dumps(alloy.component("foreach.all")))
+
+    def test_an_item_whose_name_suggests_a_credential_gets_a_hashed_name(self):
+        template = 'template {\ndiscovery.relabel "r" { targets = [] }\n}\n}\n'
+        alloy = self.enter(Alloy(self.folder, 'foreach "a" {\ncollection = ["PRIVATE"]\nvar = "token"\n' + template
+                                 + 'foreach "b" {\ncollection = [{api_key = "PRIVATE"}]\nvar = "each"\nid = "api_key"\n' + template
+                                 + 'foreach "c" {\ncollection = [{name = "red"}]\nvar = "token"\nid = "name"\n' + template,
+                                 args=["--stability.level=experimental"]))
+        hashed = hashlib.sha256(b"PRIVATE").hexdigest()
+        for label, name in (("a", hashed), ("b", hashed), ("c", "red")):
+            self.assertEqual(alloy.component(f"foreach.{label}")["createdModuleIDs"], [f"foreach.{label}/foreach_{name}_1"])
+        self.assertNotIn("PRIVATE", alloy.log())
 
     def test_a_failed_start_shows_no_secrets_around_the_error(self):
         for error in ("no_such_argument = 1", "= ="):
@@ -354,6 +366,18 @@ scrape_configs:
         with Alloy(self.folder, "logging { }\n") as alloy:
             self.assertEqual(http(alloy.url("/metrics"))[0], 200)
             self.assertIn("the block http of the last run is gone", alloy.log())
+
+    def test_a_start_with_an_emptied_file_does_not_lose_the_password(self):
+        with Alloy(self.folder, 'http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n'):
+            pass
+        for is_last in (False, True):
+            with Alloy(self.folder, "") as alloy:
+                self.assertIn("has lost all its blocks, so the server refuses everybody", alloy.log())
+                for headers in ({}, {"Authorization": "Basic Og=="}):
+                    self.assertEqual(http(alloy.url("/metrics"), headers=headers)[0], 401)
+                if is_last:
+                    alloy.child.send_signal(signal.SIGHUP)
+                    eventually(lambda alloy=alloy: http(alloy.url("/metrics"))[0] == 200, what="the requested reload")
 
     def test_a_start_waits_for_the_late_writer_of_a_named_pipe(self):
         alloy = Alloy(self.folder, "")
