@@ -84,6 +84,11 @@ class References(OtelStory):
         self.reload(text % "")
         self.assertFalse(self.accepts("a-token-that-is-long-enough"))
         self.assertTrue(self.accepts("short"))
+        token.write_text("another-token-that-is-long\n")
+        self.reload(text % "dev")
+        token.write_text("anoth")
+        self.reload(text % "dev")
+        self.assertEqual([self.accepts("anoth"), self.accepts("dev")], [False, True])
 
     def test_the_first_letters_that_a_dead_writer_leaves_in_an_htpasswd_file_are_no_password(self):
         def accepts(login):

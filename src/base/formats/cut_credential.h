@@ -6,7 +6,7 @@
 namespace alloy {
 
 // Secrets often lack a line end, and a new one may be shorter. But nobody replaces a long one by a
-// few letters that anybody can guess. The sizes are those of all credentials, before and now.
+// few letters that anybody can guess. The sizes are those of the file, before and now.
 inline bool has_shrunk_to_guessable(std::string_view unended_line, size_t former_bytes,
                                     size_t bytes, bool has_user) {
   constexpr size_t safe_bytes_min = 8;

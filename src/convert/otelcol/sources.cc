@@ -169,7 +169,7 @@ class References {
         diagnostics_(merged.diagnostics),
         replacements_(merged.replacements),
         texts_(merged.texts),
-        unended_lines_(merged.unended_lines),
+        referenced_files_(merged.referenced_files),
         former_guards_(merged.former_guards),
         hollow_lines_(merged.hollow_lines) {}
 
@@ -382,8 +382,9 @@ class References {
     const std::string_view name = has_name ? spelled.substr(0, spelled.find(":-")) : "...";
     replacements_.push_back({fmt::format("${{{}}}", name), std::string(trim(*text)), line});
     const std::string_view last = trim(std::string_view(*text).substr(text->rfind('\n') + 1));
-    if (scheme == "file" && !last.empty() && last.size() <= unended_line_bytes_max)
-      unended_lines_.emplace(last, replacements_.back().reference);
+    if (scheme == "file")
+      referenced_files_[replacements_.back().reference] = {
+          text->size(), std::string(last.size() <= unended_line_bytes_max ? last : "")};
     return *std::move(text);
   }
 
@@ -391,7 +392,7 @@ class References {
   Diagnostics& diagnostics_;
   std::vector<Replacement>& replacements_;
   std::vector<ConfigText>& texts_;
-  std::map<std::string, std::string>& unended_lines_;
+  std::map<std::string, ReferencedFile>& referenced_files_;
   KnownGuards& former_guards_;
   HollowLines& hollow_lines_;
   KeyPath path_;

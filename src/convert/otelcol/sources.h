@@ -65,6 +65,11 @@ struct Replacement {
   bool is_piece = false;  // The value is only a piece of another, between punctuation.
 };
 
+struct ReferencedFile {
+  size_t bytes = 0;
+  std::string unended_line;  // The last line, if it is short and has no line end.
+};
+
 struct MergedSources {
   YamlNode root;
   SourceLines lines;
@@ -74,9 +79,8 @@ struct MergedSources {
   ReferenceIndex pieces;
   std::string shown_texts;  // All texts passed to forget_values_in().
   bool has_empty_source = false;
-  // The short last lines of referenced files that have no line end, each with its file's name.
-  std::map<std::string, std::string> unended_lines;
-  std::vector<ConfigText> texts;  // The sources and the referenced files.
+  std::map<std::string, ReferencedFile> referenced_files;  // The keys are the references.
+  std::vector<ConfigText> texts;                           // The sources and the referenced files.
   // The guards that a later source has erased. The caller adds those of the last load.
   KnownGuards former_guards;
   HollowLines hollow_lines;

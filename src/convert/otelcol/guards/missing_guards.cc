@@ -23,28 +23,6 @@ using GuardNames = std::set<std::string>;
 // A remembered authentication setting with this prefix holds the credentials' size, not digests.
 constexpr std::string_view credential_bytes_prefix = "credential bytes of ";
 
-struct CredentialSizes {
-  size_t bytes = 0;
-  // A short credential that was there before isn't cut off just because a long one is revoked.
-  size_t shortest = SIZE_MAX;
-
-  static CredentialSizes of(std::string_view lines) {
-    CredentialSizes sizes{.bytes = lines.size()};
-    for (const std::string_view line : split(lines, '\n'))
-      if (!line.empty()) sizes.shortest = std::min(sizes.shortest, line.size());
-    return sizes;
-  }
-  static CredentialSizes parse(std::string_view text) {
-    const std::vector<std::string_view> numbers = split(text, '/');
-    const auto number_at = [&](size_t i, int64_t otherwise) {
-      return static_cast<size_t>(i < numbers.size() ? parse_integer(numbers[i]).value_or(otherwise)
-                                                    : otherwise);
-    };
-    return {.bytes = number_at(0, 0), .shortest = number_at(1, INT64_MAX)};
-  }
-  std::string to_text() const { return fmt::format("{}/{}", bytes, shortest); }
-};
-
 std::vector<const Field*> flat_fields(std::span<const Field> fields) {
   std::vector<const Field*> flat;
   for (const Field& field : fields) {
@@ -213,17 +191,21 @@ struct ServerReview {
     const std::string credentials = credentials_in(block.draft);
     const std::string name = std::string(credential_bytes_prefix) + block.name;
     const auto former = sources.former_guards.find(name);
+    for (const auto& [reference, file] : sources.referenced_files)
+      if (file.bytes > 0)
+        guards.try_emplace(std::string(credential_bytes_prefix) + reference,
+                           std::to_string(file.bytes));
+    // With leading zeros, the texts compare like the numbers.
+    const std::string bytes = fmt::format("{:010}", credentials.size());
     const bool is_empty = trim(credentials).empty();
-    if (!is_empty) guards[name] = CredentialSizes::of(credentials).to_text();
-    if (former == sources.former_guards.end()) return;
-    const CredentialSizes before = CredentialSizes::parse(former->second);
-    if (credentials.size() >= before.bytes) return;
+    if (!is_empty) guards[name] = bytes;
+    if (former == sources.former_guards.end() || bytes >= former->second) return;
     if (is_empty) guards[name] = former->second;
     const auto refuse = [&](std::string_view file, const auto& is_cut) {
       HollowLines cut;
       for (const std::string_view line : split(credentials, '\n'))
         if (!line.empty() && is_cut(line)) cut.emplace(line, HollowPart::all);
-      if (!drop_hollow_credentials(block.draft, cut)) return;
+      if (!drop_hollow_credentials(block.draft, cut)) return false;
       guards[name] = former->second;
       sources.diagnostics.add(
           Severity::warning,
@@ -231,15 +213,22 @@ struct ServerReview {
                       "may be cut off within it; add a line end",
                       block.name, file),
           block.settings.line);
+      return true;
     };
     for (const ConfigText& text : sources.texts)
       refuse(text.name, [&](std::string_view line) { return text.unended_line.ends_with(line); });
-    for (const auto& [end, file] : sources.unended_lines) {
-      refuse(file, [&](std::string_view line) {
-        return (end.ends_with(line) || line.ends_with(end)) && line.size() < before.shortest &&
-               has_shrunk_to_guessable(line, before.bytes, credentials.size(),
-                                       block.draft.has("htpasswd"));
-      });
+    for (const auto& [reference, file] : sources.referenced_files) {
+      const auto before =
+          sources.former_guards.find(std::string(credential_bytes_prefix) + reference);
+      if (before == sources.former_guards.end()) continue;
+      const auto former_bytes = static_cast<size_t>(parse_integer(before->second).value_or(0));
+      const std::string_view end = file.unended_line;
+      const auto is_cut = [&](std::string_view line) {
+        return (end.ends_with(line) || line.ends_with(end)) &&
+               has_shrunk_to_guessable(line, former_bytes, file.bytes, block.draft.has("htpasswd"));
+      };
+      if (file.bytes == 0 || (!end.empty() && refuse(reference, is_cut)))
+        guards[before->first] = before->second;
     }
   }
 
