@@ -115,7 +115,8 @@ size_t end_of_authority(std::string_view text) {
   return separator == std::string_view::npos ? end : end + separator + 1;
 }
 
-std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
+// `opener` is the sign behind which the parameters stand.
+std::string hide_behind(char opener, std::string_view rest, HiddenParameters hidden) {
   constexpr std::string_view mark = "://";
   std::string out;
   const auto take = [&rest](size_t size) {
@@ -129,7 +130,7 @@ std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
       out += take(mark.size());
       append_authority(out, take(end_of_authority(rest)));
       is_in_url = true;
-    } else if (is_in_url && (rest.front() == '?' || rest.front() == '#')) {
+    } else if (is_in_url && rest.front() == opener) {
       out += take(1);
       append_query(out, rest, hidden);
     } else {
@@ -138,6 +139,12 @@ std::string hide_in_urls(std::string_view rest, HiddenParameters hidden) {
     }
   }
   return out;
+}
+
+// A fragment may have parameters, but also a query or further URLs, so it gets a pass of its own.
+std::string hide_in_urls(std::string_view text, HiddenParameters hidden) {
+  std::string shown = hide_behind('?', text, hidden);
+  return shown.contains('#') ? hide_behind('#', shown, hidden) : shown;
 }
 
 }  // namespace

@@ -33,6 +33,8 @@ TEST_CASE("keys in the query of a URL are hidden") {
         "Post \"https://h/p?tenant=a&api-Key=xxxxx&sig=xxxxx#top\": why?key=v");
   CHECK(hide_url_credentials("http://h/?a=1#access_token=t&b=2") ==
         "http://h/?a=1#access_token=xxxxx&b=2");
+  for (const char* url : {"http://h/#a=b?token=S", "http://a/#x,http://b/,http://u:S@c/"})
+    CHECK_FALSE(hide_url_credentials(url).contains('S'));
   CHECK(hide_url_credentials(R"("http://h?a=1\u0026token=t")") ==
         R"("http://h?a=1\u0026token=xxxxx")");
   CHECK(hide_url_credentials("http://h/probe?target=http://a:b@c/") ==
