@@ -139,7 +139,13 @@ std::string with_deep_parts_as_text(std::string_view text) {
       out += text.substr(copied, i - copied);
       copied = i;
     } else if ((text[i] == '}' || text[i] == ']') && --level == parsed_levels_max) {
-      append_json_string(out, text.substr(copied, i + 1 - copied));
+      const std::string_view part = text.substr(copied, i + 1 - copied);
+      // These are no JSON, and each would become six bytes.
+      const auto is_control = [](char c) {
+        return static_cast<unsigned char>(c) < ' ' && !std::string_view("\t\r\n").contains(c);
+      };
+      if (std::ranges::any_of(part, is_control)) return std::string(text);
+      append_json_string(out, part);
       copied = i + 1;
     }
   }

@@ -100,6 +100,7 @@ TEST_CASE("a part that is nested too deeply becomes a text, and spoils nothing e
   while (inner.is_array()) inner = inner.elements().front();
   CHECK(inner.text() == nested(9000));
   CHECK_FALSE(JsonDocument::parse(nested(20'000)));
+  CHECK_FALSE(JsonDocument::parse(std::string(2000, '[') + "\x01" + std::string(2000, ']')));
   CHECK_FALSE(JsonDocument::parse(std::string(2000, '[')));
 }
 
