@@ -158,7 +158,11 @@ void remove_unless_among(Settings settings, std::string_view name, std::string_v
 }
 
 void reshape_file_behaviors(Settings settings) {
-  remove_unless_among(settings, "on_truncate", "ignore read_new read_whole_file");
+  // This is our default, so a converted file needs no setting for it.
+  if (settings.node().text_of("on_truncate") == "read_whole_file")
+    settings.use_up("on_truncate");
+  else
+    remove_unless_among(settings, "on_truncate", "ignore read_new");
   remove_unless_among(settings, "max_log_size_behavior", "split truncate");
   // Record offsets are unknown in a transcoded file. Earlier releases accept this, so it is no
   // error.
