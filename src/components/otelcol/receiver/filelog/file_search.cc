@@ -22,10 +22,14 @@ Result<std::vector<Glob>> parse_patterns(const std::vector<std::string>& texts,
   // Braces multiply a pattern, and a loop in the configuration multiplies the patterns.
   constexpr uint64_t pattern_steps_max = 2'000'000;
   EvaluationBudget own({.steps = pattern_steps_max});
-  const ThreadBudget charged(ThreadBudget::current() != nullptr ? ThreadBudget::current() : &own);
+  EvaluationBudget* const outer = ThreadBudget::current();
+  const ThreadBudget charged(&own);
   std::vector<Glob> globs;
   for (const std::string& text : texts) {
+    const uint64_t steps_before = own.steps();
     auto glob = Glob::parse(text);
+    if (outer != nullptr && !outer->take_steps(own.steps() - steps_before))
+      return fail(outer->refusal());
     if (!glob) {
       return fail(fmt::format("parse {} glob: {}: {}", what, glob.error().message(), text),
                   ErrorKind::invalid);
