@@ -26,6 +26,23 @@ constexpr Duration writer_wait_max = 1min;
 // The pause between attempts to load the same content doubles up to this limit.
 constexpr Duration config_retry_pause_max = 5min;
 constexpr const char* server_guard_file = "server-guard";
+// Probes stay open, or the program would be restarted for ever and collect nothing.
+constexpr std::string_view shut_block =
+    R"(// This stands in for the emptied file.
+http {
+	auth {
+		basic {
+			username = ""
+			password = sys.env("")
+		}
+
+		filter {
+			paths                       = ["/-/ready", "/-/healthy"]
+			authenticate_matching_paths = false
+		}
+	}
+}
+)";
 
 // Tells whether the file has only blanks and comments, in our language or in YAML.
 bool has_no_blocks(const syntax::SourcePointer& source) {
@@ -36,14 +53,30 @@ bool has_no_blocks(const syntax::SourcePointer& source) {
   });
 }
 
+// Tells whether the file's `http` block has an inner block of this name, or anything if it is
+// empty.
+bool has_in_server_block(const syntax::SourcePointer& source, std::string_view name) {
+  const auto is_wanted = [&](const syntax::Statement* statement) {
+    const auto* inner = syntax::as<syntax::BlockStatement>(*statement);
+    return name.empty() || (inner != nullptr && (inner->name == name || inner->label == name));
+  };
+  const auto file = syntax::parse_file(source);
+  return file && std::ranges::any_of((*file)->body(), [&](const syntax::Statement* statement) {
+           const auto* block = syntax::as<syntax::BlockStatement>(*statement);
+           return block != nullptr && block->name == "http" &&
+                  std::ranges::any_of(block->body, is_wanted);
+         });
+}
+
 // A file cut off between two blocks is still valid. Only the `http` block's authentication can be
 // lost that way: other such settings are inside their components or are referred to.
 bool configures_server(const syntax::SourcePointer& source) {
-  const auto file = syntax::parse_file(source);
-  return file && std::ranges::any_of((*file)->body(), [](const syntax::Statement* statement) {
-           const auto* block = syntax::as<syntax::BlockStatement>(*statement);
-           return block != nullptr && block->name == "http" && !block->body.empty();
-         });
+  return has_in_server_block(source, "");
+}
+
+// The next start may spell the path differently.
+std::string base_name_of(const syntax::SourcePointer& source) {
+  return source->name.substr(source->name.rfind('/') + 1);
 }
 
 }  // namespace
@@ -67,34 +100,18 @@ Result<> check_server_block(const runtime::ConfigSource& next,
       fmt::format("{}; if that is meant, remove {}/{}", problem, storage_path, server_guard_file));
 }
 
-std::string shut_emptied_server_block(runtime::ConfigSource& first,
-                                      const std::string& storage_path) {
-  // Probes stay open, or the program would be restarted for ever and collect nothing.
-  constexpr const char* shut_block =
-      R"(// This stands in for the emptied file until a reload is requested.
-http {
-	auth {
-		basic {
-			username = ""
-			password = sys.env("")
-		}
-
-		filter {
-			paths                       = ["/-/ready", "/-/healthy"]
-			authenticate_matching_paths = false
-		}
-	}
-}
-)";
+Result<std::string> shut_emptied_server_block(runtime::ConfigSource& first,
+                                              const std::string& storage_path) {
   const convert::KnownGuards stored = StoredGuards(storage_path, server_guard_file).names();
   const auto former = stored.find("http");
   if (former == stored.end() || std::ranges::any_of(first.files, configures_server)) return "";
   for (syntax::SourcePointer& file : first.files) {
-    if (file->name != former->second || !has_no_blocks(file)) continue;
-    file = syntax::make_source(file->name, shut_block);
-    return file->name +
-           " had the block http and has lost all its blocks, so the server refuses everybody; if "
-           "that is meant, delete the file or send SIGHUP";
+    if (base_name_of(file) != former->second || !has_no_blocks(file)) continue;
+    const std::string problem = file->name + " had the block http and has lost all its blocks";
+    constexpr const char* advice = "if that is meant, write \"http { }\" into it";
+    if (stored.contains("tls")) return fail(fmt::format("{}; {}", problem, advice));
+    file = syntax::make_source(file->name, std::string(shut_block));
+    return fmt::format("{}, so the server refuses everybody; {}", problem, advice);
   }
   return "";
 }
@@ -103,8 +120,10 @@ std::vector<std::string> remember_server_block(std::span<const syntax::SourcePoi
                                                const std::string& storage_path) {
   if (in_force.empty()) return {};
   convert::KnownGuards guards;
-  if (const auto file = std::ranges::find_if(in_force, configures_server); file != in_force.end())
-    guards.emplace("http", (*file)->name);
+  if (const auto file = std::ranges::find_if(in_force, configures_server); file != in_force.end()) {
+    guards.emplace("http", base_name_of(*file));
+    if (has_in_server_block(*file, "tls")) guards.emplace("tls", "");
+  }
   return StoredGuards(storage_path, server_guard_file).replace(std::move(guards));
 }
 
@@ -131,7 +150,14 @@ Task<> ConfigWatcher::begin() {
     options_.logger.warn("a file has no blocks; any guard that it had is gone", {{"file", file}});
 }
 
-Task<> ConfigWatcher::run(StopToken stop) {
+bool ConfigWatcher::is_server_shut() const {
+  return std::ranges::any_of(options_.files_in_force(),
+                             [](const auto& file) { return file->text == shut_block; });
+}
+
+Task<> ConfigWatcher::run(Watching watching, StopToken stop) {
+  const auto goes_on = [&] { return watching == Watching::always || is_server_shut(); };
+  if (!goes_on()) co_return;
   const auto changed = std::make_shared<Event>();
   runtime::ConfigWatch files({.path = options_.path, .poll_frequency = config_poll_frequency},
                              options_.executor, options_.clock, changed);
@@ -139,7 +165,7 @@ Task<> ConfigWatcher::run(StopToken stop) {
   if (!options_.lock_file.empty())
     lock_file.emplace(runtime::ConfigWatch::Options{.path = options_.lock_file}, options_.executor,
                       options_.clock, changed);
-  while (co_await files.wait(stop)) {
+  while (co_await files.wait(stop) && goes_on()) {
     const Contents found = co_await read();
     if (found.hash == seen_.hash && found.files_without_blocks == seen_.files_without_blocks) {
       if (is_retry_due()) request_reload(found, "trying the refused configuration again");

@@ -26,9 +26,10 @@ Result<> check_server_block(const runtime::ConfigSource& next,
                             std::span<const syntax::SourcePointer> in_force,
                             const std::string& storage_path);
 // A writer that failed before a start may have emptied the file that had the `http` block. This
-// gives that file a block which refuses everybody, and returns a warning if so. Blocks.
-std::string shut_emptied_server_block(runtime::ConfigSource& first,
-                                      const std::string& storage_path);
+// gives that file a block which refuses everybody, and returns a warning if so. It fails if that
+// block had TLS, which nothing can stand in for. Blocks.
+Result<std::string> shut_emptied_server_block(runtime::ConfigSource& first,
+                                              const std::string& storage_path);
 // Stores what the two functions above need at the next start. Blocks, and returns warnings.
 std::vector<std::string> remember_server_block(std::span<const syntax::SourcePointer> in_force,
                                                const std::string& storage_path);
@@ -50,7 +51,10 @@ class ConfigWatcher {
 
   // Remembers the present content. It comes before the first load, so that no change is missed.
   Task<> begin();
-  Task<> run(StopToken stop);
+  // A server that shut_emptied_server_block() has shut refuses requests for a reload too, so its
+  // files are watched even without --config.watch.
+  enum class Watching : unsigned char { always, while_server_is_shut };
+  Task<> run(Watching watching, StopToken stop);
 
   // Says whether the last load was refused for a reason outside of the files, such as a file that
   // `local.file` doesn't find yet. It may be called from any thread.
@@ -70,6 +74,7 @@ class ConfigWatcher {
   };
 
   Task<Contents> read() const;
+  bool is_server_shut() const;
   bool may_be_unfinished(const Contents& contents) const;
   Task<Contents> wait_for_writer(Contents written, StopToken stop);
   bool is_retry_due();

@@ -368,16 +368,23 @@ scrape_configs:
             self.assertIn("the block http of the last run is gone", alloy.log())
 
     def test_a_start_with_an_emptied_file_does_not_lose_the_password(self):
-        with Alloy(self.folder, 'http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n'):
+        guard = 'http {\nauth {\nbasic {\nusername = "me"\npassword = "pw"\n}\nfilter {\npaths = ["/metrics"]\n}\n}\n}\n'
+        with Alloy(self.folder, guard):
             pass
-        for is_last in (False, True):
-            with Alloy(self.folder, "") as alloy:
+        for then in ("restart", "fill", "hang up"):
+            with self.subTest(then), Alloy(self.folder, "") as alloy:
+                def status(login, alloy=alloy):
+                    return http(alloy.url("/metrics"), headers={"Authorization": "Basic " + base64.b64encode(login).decode()})[0]
+
                 self.assertIn("has lost all its blocks, so the server refuses everybody", alloy.log())
-                for headers in ({}, {"Authorization": "Basic Og=="}):
-                    self.assertEqual(http(alloy.url("/metrics"), headers=headers)[0], 401)
-                if is_last:
+                self.assertEqual([status(b":"), status(b"me:pw")], [401, 401])
+                if then == "fill":
+                    alloy.config_path.write_text(guard)
+                    eventually(lambda status=status: status(b"me:pw") == 200, what="the filled file to be loaded")
+                    self.assertEqual(status(b":"), 401)
+                if then == "hang up":
                     alloy.child.send_signal(signal.SIGHUP)
-                    eventually(lambda alloy=alloy: http(alloy.url("/metrics"))[0] == 200, what="the requested reload")
+                    eventually(lambda status=status: status(b":") == 200, what="the requested reload")
 
     def test_a_start_waits_for_the_late_writer_of_a_named_pipe(self):
         alloy = Alloy(self.folder, "")

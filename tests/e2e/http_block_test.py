@@ -65,6 +65,14 @@ class Tls(Story):
                 connection.sendall(b"GET /-/ready HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
                 return connection.recv(100).split(b"\r\n")[0]
 
+    def test_a_start_fails_if_the_file_with_tls_was_emptied(self):
+        self.run_with(Certificate(self.folder))
+        self.assertEqual(self.alloy.stop(), 0)
+        with Alloy(self.folder, "").start_only() as alloy:
+            self.assertEqual(alloy.child.wait(100), 1)
+            self.assertIn("had the block http and has lost all its blocks", alloy.log())
+        self.assertEqual(http(self.enter(Alloy(self.folder, "http { }")).url("/metrics"))[0], 200)
+
     def test_a_new_certificate_serves_the_next_connection(self):
         old = Certificate(self.folder, "old")
         self.run_with(old)

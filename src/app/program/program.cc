@@ -116,7 +116,7 @@ runtime::ControllerOptions Program::controller_options() {
                 read_any_config(options_.source, path, warn, &converted_guards_));
             TRY(check_server_block(source, controller_->sources(), options_.storage_path));
             if (has_loaded_) return source;
-            const std::string shut = shut_emptied_server_block(source, options_.storage_path);
+            TRY(const std::string shut, shut_emptied_server_block(source, options_.storage_path));
             if (!shut.empty()) logger_.warn(shut);
             return source;
           },

@@ -192,7 +192,9 @@ Task<bool> Program::load_first() {
 Task<> Program::work(TaskGroup* group) {
   group->spawn(remotecfg_->run(stop_.get_token()));
   group->spawn(unowned_folders_.run(executor_.blocking(), stop_.get_token()));
-  if (options_.watches_config) group->spawn(watcher_.run(stop_.get_token()));
+  using enum ConfigWatcher::Watching;
+  group->spawn(
+      watcher_.run(options_.watches_config ? always : while_server_is_shut, stop_.get_token()));
   co_await (one_shot_run_ != nullptr ? finish_one_shot_run() : follow_reloads());
 }
 
