@@ -11,6 +11,7 @@
 #include "convert/pipeline.h"
 #include "convert/prometheus/prometheus.h"
 #include "convert/promtail/promtail.h"
+#include "convert/source_file.h"
 #include "text/saved_text.h"
 
 namespace alloy::convert {
@@ -18,7 +19,7 @@ namespace {
 
 struct Format {
   std::string_view name;
-  Converter convert;
+  Conversion (*convert)(const Input& input);
   bool reviews_guards = false;  // The converter checks Input::former_guards itself.
 };
 
@@ -30,7 +31,7 @@ Conversion refuse(std::string what) {
 
 constexpr Format formats[] = {{"prometheus", &prometheus::convert},
                               {"promtail", &promtail::convert},
-                              {"static", &agent::convert},
+                              {"static", &agent::convert, true},
                               {"otelcol", &otelcol::convert, true},
                               {"otel", &otelcol::convert_as_collector, true}};
 
@@ -44,7 +45,8 @@ Conversion convert(std::string_view format, const Input& input) {
       Input decoded{std::move(saved.text), input.extra_arguments, input.catalogue, input.purpose,
                     input.former_guards};
       if (!input.former_guards || known.reviews_guards) return known.convert(decoded);
-      return convert_without_cut_listener(std::move(decoded), known.convert);
+      const auto root = read_source_file(decoded.text);
+      return convert_without_cut_listener(std::move(decoded), root, known.convert);
     });
     if (!result) return refuse(result.error().message());
     if (saved.guessed_line > 0) {

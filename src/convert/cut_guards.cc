@@ -8,14 +8,16 @@
 #include "base/contains.h"
 #include "base/text.h"
 #include "convert/otelcol/guards/open_texts.h"
-#include "convert/source_file.h"
+#include "text/number_text.h"
 
 namespace alloy::convert {
 namespace {
 
 constexpr std::string_view separator = ": ";
-constexpr std::string_view listeners[] = {"server",       "syslog", "loki_push_api",
-                                          "heroku_drain", "gcplog", "receivers"};
+constexpr std::string_view listeners[] = {
+    "server", "syslog",    "loki_push_api",         "heroku_drain",
+    "gcplog", "receivers", "jaeger_remote_sampling"};
+constexpr std::string_view faro_receivers = "app_agent_receiver_configs";
 constexpr size_t depth_max = 8;
 
 // Returns the name of a security setting, or "" for others. An inline CA and a CA file share one.
@@ -23,6 +25,7 @@ std::string_view guard_name_of(const YamlMember& member) {
   if (member.value.text.empty() || member.value.text == "NoClientCert") return "";
   if (member.key == "ca" || member.key == "ca_file") return "ca_file";
   if (member.key == "client_ca" || member.key == "client_ca_file") return "client_ca_file";
+  if (member.key == "api_key") return "api_key";
   return member.key == "client_auth_type" ? "client_auth_type" : "";
 }
 
@@ -37,7 +40,7 @@ struct Place {
 // A path has the keys of maps, and the names of the items in lists.
 struct GuardedPlaces {
   std::map<std::string, Place, std::less<>> places;
-  KnownGuards guards;
+  KnownGuards guards;  // An API key has its length here, since a cut may shorten it.
   // A nameless last job may be any job cut short, as sorted keys put the listener before the name.
   size_t nameless_last_job_line = 0;
 
@@ -52,19 +55,35 @@ struct GuardedPlaces {
       // Promtail's own server isn't started.
       if (member.key == "server" && node.find("scrape_configs") != nullptr) continue;
       if (const auto name = guard_name_of(member); place.is_in_listener && !name.empty())
-        guards.emplace(prefix + std::string(name), "");
+        guards.emplace(prefix + std::string(name),
+                       name == "api_key" ? std::to_string(member.value.text.size()) : "");
       add(member.value, prefix + member.key,
           {place.is_last && &member == last,
            place.is_in_listener || contains(listeners, member.key), place.job_line, place.depth + 1,
            place.is_in_nameless_job});
     }
+    // A Faro receiver listens even if its item is empty, and a file can only have one.
+    const bool is_faro = path.ends_with(faro_receivers);
+    size_t nameless = 0;
     for (const YamlNode& item : node.items) {
-      if (!item.is_map()) continue;
+      if (!item.is_map() && !is_faro) continue;
       const std::string_view name = item.text_of(item.find("job_name") ? "job_name" : "name");
-      add(item, prefix + quote(name),
-          {place.is_last && &item == &node.items.back(), place.is_in_listener, item.line,
-           place.depth + 1, name.empty()});
+      const std::string number = name.empty() && ++nameless > 1 ? std::to_string(nameless) : "";
+      add(item, prefix + quote(name) + number,
+          {place.is_last && &item == &node.items.back(), place.is_in_listener || is_faro,
+           is_faro ? node.line : item.line, place.depth + 1, name.empty() && !is_faro});
     }
+  }
+
+  // Tells whether the end of the file may have taken the guard, or a part of an API key.
+  bool may_have_lost(const std::string& guard, std::string_view former_length,
+                     const otelcol::ConfigText& file) const {
+    if (!nearest_to(guard).is_last) return false;
+    if (const auto found = guards.find(guard); found != guards.end())
+      return !file.unended_line.empty() &&
+             parse_integer(found->second).value_or(0) < parse_integer(former_length).value_or(0);
+    const bool is_empty_key = !former_length.empty() && places.contains(guard);
+    return !is_empty_key || file.has_open_value;
   }
 
   // Returns the deepest YAML node along the path that exists.
@@ -83,8 +102,8 @@ size_t offset_of_line(std::string_view text, size_t line) {
 
 }  // namespace
 
-Conversion convert_without_cut_listener(Input input, Converter convert) {
-  const auto root = read_source_file(input.text);
+Conversion convert_without_cut_listener(Input input, const Result<YamlNode>& root,
+                                        const std::function<Conversion(const Input&)>& convert) {
   if (!root) {
     Conversion result = convert(input);
     result.guards = *input.former_guards;
@@ -95,12 +114,12 @@ Conversion convert_without_cut_listener(Input input, Converter convert) {
   written.add(*root, "", {.is_last = file.has_open_end});
   std::string problem;
   size_t job_line = 0;
-  for (const auto& [guard, digests] : *input.former_guards) {
+  for (const auto& [guard, length] : *input.former_guards) {
+    if (!written.may_have_lost(guard, length, file)) continue;
     const Place& place = written.nearest_to(guard);
-    if (written.guards.contains(guard) || !place.is_last) continue;
     // The access setting is remembered without its listener, as the next file may be cut off within
     // that.
-    written.guards.emplace(guard, "");
+    written.guards[guard] = length;
     if (!place.is_in_listener && written.nameless_last_job_line == 0) continue;
     job_line = place.is_in_listener ? place.job_line : written.nameless_last_job_line;
     problem = fmt::format(

@@ -2,14 +2,16 @@
 // listener, before its client authentication. The Collector's rules are in otelcol/guards.
 #pragma once
 
+#include <functional>
+
 #include "convert/convert.h"
+#include "text/yaml.h"
 
 namespace alloy::convert {
 
-using Converter = Conversion (*)(const Input& input);
-
 // Converts the input, but omits the last job if a truncated file may have lost its client
-// authentication. `former_guards` must be set.
-Conversion convert_without_cut_listener(Input input, Converter convert);
+// authentication. `root` is the parsed text, and `former_guards` must be set.
+Conversion convert_without_cut_listener(Input input, const Result<YamlNode>& root,
+                                        const std::function<Conversion(const Input&)>& convert);
 
 }  // namespace alloy::convert

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "convert/agent/context.h"
 #include "convert/agent/substitution.h"
+#include "convert/cut_guards.h"
 #include "convert/settings.h"
 #include "convert/source_file.h"
 #include "text/go_strings.h"
@@ -96,10 +97,6 @@ void convert_all(const Context& context, const Flags& flags) {
     context.diagnostics.add_unsupported("agent_management config", given->line);
 }
 
-// A placeholder for an empty client authentication setting until the result is written. YAML can't
-// contain it.
-constexpr std::string_view lost_guard = "\x01lost";
-
 bool ends_before_value(std::string_view line) {
   line = trim(line);
   return line.ends_with(':') || line.substr(line.rfind(' ') + 1).starts_with('&');
@@ -126,67 +123,96 @@ void add_indirect_gaps(std::string_view text, std::set<size_t>& gaps) {
   }
 }
 
-// Marks client authentication settings that a variable has emptied, since they admit everyone.
-void mark_lost_guards(YamlNode& node, const std::set<size_t>& gaps, bool is_syslog = false) {
-  constexpr std::string_view of_servers[] = {"client_auth_type", "client_ca", "client_ca_file"};
-  for (YamlNode& item : node.items) mark_lost_guards(item, gaps);
-  for (YamlMember& member : node.members) {
-    YamlNode& value = member.value;
-    mark_lost_guards(value, gaps, is_syslog || member.key == "syslog");
-    const bool is_guard = contains(of_servers, std::string_view(member.key)) ||
-                          (is_syslog && (member.key == "ca" || member.key == "ca_file"));
-    // The value may stand on the line below its key.
-    const bool has_gap =
-        gaps.contains(member.line) ||
-        (gaps.contains(member.line + 1) &&
-         std::ranges::count(node.members, member.line + 1, &YamlMember::line) == 0);
-    const YamlNode lost{
-        .kind = YamlNode::Kind::scalar, .text = std::string(lost_guard), .line = member.line};
-    if (is_guard && trim(value.text).empty() && has_gap) value = lost;
-    if (member.key != "server") continue;
-    for (YamlMember& section : value.members) {
-      if (section.key != "http_tls_config" || !section.value.is_null() ||
-          !gaps.contains(section.line))
-        continue;
-      section.value.kind = YamlNode::Kind::map;
-      for (const char* key : {"cert_file", "key_file", "client_ca_file"})
-        section.value.members.push_back({key, section.line, lost});
-    }
+// Returns the path to the guard that is lost if `key` below `parent` is empty, or nothing. A
+// section takes the guard in it along. `listener` is the nearest key of `listeners` around it.
+std::vector<std::string_view> guard_at(std::string_view listener, std::string_view parent,
+                                       std::string_view key) {
+  if (key == "client_auth_type" || key == "client_ca" || key == "client_ca_file") return {key};
+  if (parent == "server" && key == "http_tls_config") return {key, "client_ca_file"};
+  if (listener == "syslog") {
+    if (key == "ca" || key == "ca_file") return {key};
+    if (key == "tls_config") return {key, "ca_file"};
+  } else if (listener == "app_agent_receiver_configs") {
+    if (key == "api_key") return {key};
+    if (key == "server") return {key, "api_key"};
+  } else if (listener == "receivers" || listener == "jaeger_remote_sampling") {
+    if (key == "tls") return {key, "client_ca_file"};
+    if (key == "grpc" || key == "http" || key == "thrift_http" || key.starts_with("zipkin"))
+      return {key, "tls", "client_ca_file"};
+  } else if (!listener.empty() && key == "server") {
+    return {key, "http_tls_config", "client_ca_file"};
   }
+  return {};
 }
 
-}  // namespace
+// Marks client authentication settings that a variable has emptied, since they admit everyone.
+struct LostGuards {
+  const std::set<size_t>& gaps;
+  std::set<size_t> lines = {};
+  std::set<size_t> lines_of_partial_keys = {};
 
-Conversion convert(const Input& input) {
-  Conversion result;
-  const auto refuse = [&](std::string_view why) {
-    result.diagnostics = {};
-    result.diagnostics.add(Severity::critical,
-                           fmt::format("failed to parse Static config: {}", why));
-  };
-  const Flags flags = read_flags(input.extra_arguments);
-  std::string text(input.text);
-  std::set<size_t> gaps;
-  if (flags.expands_environment) {
-    auto expanded = substitute(text, &gaps);
-    if (!expanded) {
-      refuse(
-          fmt::format("error loading config file convert: unable to substitute config with "
-                      "environment variables: {}",
-                      expanded.error().message()));
-      return result;
+  void mark(YamlNode& node, std::string_view listener = "", std::string_view parent = "") {
+    constexpr std::string_view listeners[] = {"syslog",
+                                              "loki_push_api",
+                                              "heroku_drain",
+                                              "gcplog",
+                                              "receivers",
+                                              "jaeger_remote_sampling",
+                                              "app_agent_receiver_configs"};
+    for (YamlNode& item : node.items) mark(item, listener);
+    for (YamlMember& member : node.members) {
+      const std::string_view key = member.key;
+      // The receiver for Kafka is a client.
+      if (listener == "receivers" && key.starts_with("kafka")) continue;
+      mark(member.value, contains(listeners, key) ? key : listener, key);
+      const auto path = guard_at(listener, parent, key);
+      if (path.empty()) continue;
+      // A guard's value may stand on the line below its key.
+      const bool has_gap =
+          gaps.contains(member.line) ||
+          (path.size() == 1 && gaps.contains(member.line + 1) &&
+           std::ranges::count(node.members, member.line + 1, &YamlMember::line) == 0);
+      if (!has_gap) continue;
+      if (path.size() == 1 ? trim(member.value.text).empty() : member.value.is_null())
+        put(member.value, path, member.line);
+      else if (key == "api_key" && gaps.contains(member.value.line))
+        lines_of_partial_keys.insert(member.line);
+      // The program's own server only uses its CA if it demands certificates.
+      if (listener.empty() && key == "client_ca_file" &&
+          node.text_of("client_auth_type") != "RequireAndVerifyClientCert")
+        lines.erase(member.line);
     }
-    text = *std::move(expanded);
-    add_indirect_gaps(text, gaps);
   }
-  auto root = read_source_file(text);
-  if (!root) {
-    refuse(root.error().message());
-    return result;
+
+  void put(YamlNode& value, std::span<const std::string_view> path, size_t line) {
+    const YamlNode lost{
+        .kind = YamlNode::Kind::scalar, .text = std::string(lost_guard), .line = line};
+    lines.insert(line);
+    value = lost;
+    if (path.size() == 1) return;
+    value = {.kind = YamlNode::Kind::map, .line = line};
+    if (path.front() == "http_tls_config")
+      value.members = {{"cert_file", line, lost}, {"key_file", line, lost}};
+    value.members.push_back({std::string(path[1]), line, {}});
+    put(value.members.back().value, path.subspan(1), line);
   }
-  mark_lost_guards(*root, gaps);
+};
+
+Conversion refuse(std::string_view why) {
+  Conversion result;
+  result.diagnostics.add(Severity::critical, fmt::format("failed to parse Static config: {}", why));
+  return result;
+}
+
+// Converts a text whose variables have been replaced.
+Conversion convert_expanded(const Input& input, const Flags& flags, const std::set<size_t>& gaps) {
+  auto root = read_source_file(input.text);
+  if (!root) return refuse(root.error().message());
+  LostGuards lost{gaps};
+  lost.mark(*root);
   SourceReader reader;
   rename_old_sections(*root, reader);
+  Conversion result;
   std::vector<Component> components;
   convert_all({.root = *root,
                .catalogue = input.catalogue,
@@ -195,16 +221,45 @@ Conversion convert(const Input& input) {
                .diagnostics = result.diagnostics,
                .components = components},
               flags);
-  if (const auto right = reader.result(); !right) {
-    refuse(right.error().message());
-    return result;
-  }
+  if (const auto right = reader.result(); !right) return refuse(right.error().message());
   finish(std::move(components), input.catalogue, result);
-  if (result.text.contains(quote(lost_guard)))
+  result.text = replace_text(result.text, quote(lost_guard), empty_variable, -1);
+  if (!result.text.contains(empty_variable)) lost.lines.clear();
+  for (const size_t line : lost.lines)
     result.diagnostics.add(Severity::warning,
-                           "a variable that guards a server is empty, so it lets nobody in");
-  result.text = replace_text(result.text, quote(lost_guard), R"(sys.env(""))", -1);
+                           "a variable that guards a server is empty, so it lets nobody in", line);
+  for (const size_t line : lost.lines_of_partial_keys)
+    result.diagnostics.add(Severity::warning,
+                           "a variable at api_key is empty, so what is left is the key", line);
   return result;
+}
+
+}  // namespace
+
+Conversion convert(const Input& input) {
+  const Flags flags = read_flags(input.extra_arguments);
+  Input expanded = input;
+  std::set<size_t> gaps;
+  if (flags.expands_environment) {
+    auto text = substitute(input.text, &gaps);
+    if (!text)
+      return refuse(
+          fmt::format("error loading config file convert: unable to substitute config with "
+                      "environment variables: {}",
+                      text.error().message()));
+    expanded.text = *std::move(text);
+    add_indirect_gaps(expanded.text, gaps);
+  }
+  const auto convert_text = [&](const Input& each) { return convert_expanded(each, flags, gaps); };
+  if (!input.former_guards) return convert_text(expanded);
+  // The search for a cut needs the expanded text, since the file itself need not be valid YAML.
+  auto root = read_source_file(expanded.text);
+  if (root) LostGuards{gaps}.mark(*root);
+  return convert_without_cut_listener(std::move(expanded), root, convert_text);
+}
+
+bool expands_environment(const std::vector<std::string>& arguments) {
+  return read_flags(arguments).expands_environment;
 }
 
 }  // namespace alloy::convert::agent

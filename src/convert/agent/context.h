@@ -11,6 +11,11 @@
 
 namespace alloy::convert::agent {
 
+// A placeholder for an empty client authentication setting until the result is written. YAML can't
+// contain it.
+inline constexpr std::string_view lost_guard = "\x01lost";
+inline constexpr std::string_view empty_variable = R"(sys.env(""))";  // What it is written as.
+
 struct Context {
   const YamlNode& root;
   Catalogue catalogue;

@@ -42,6 +42,8 @@ void convert_server(const Context& context) {
       std::vector<Value> values;
       for (const YamlNode& item : member.value.items) values.push_back(Value::string(item.text));
       block.set(member.key, Value::array(std::move(values)));
+    } else if (member.value.text == lost_guard) {
+      block.set(member.key, Expression{std::string(empty_variable)});
     } else if (!member.value.text.empty()) {
       block.set(member.key, Value::string(member.value.text));
     }
