@@ -10,28 +10,35 @@
 #include "app/service_blocks.h"
 #include "component/registry.h"
 #include "convert/convert.h"
+#include "convert/expanded_values.h"
 #include "runtime/graph/blocks.h"
 
 namespace alloy::app {
 
 namespace {
 
-Result<convert::Conversion> convert_file(const SourceOptions& options, const std::string& text,
-                                         const StoredGuards* guards) {
+struct ConvertedFile : convert::Conversion {
+  convert::otelcol::MergedSources expanded;  // The values of variables that are in the text.
+};
+
+Result<ConvertedFile> convert_file(const SourceOptions& options, const std::string& text,
+                                   const StoredGuards* guards) {
   TRY(auto arguments, parse_extra_arguments(options.extra_args));
   convert::Conversion converted = convert::convert(
       options.format,
       {.text = text,
-       .extra_arguments = std::move(arguments),
+       .extra_arguments = arguments,
        .catalogue = convertible_blocks(),
        .purpose = convert::Purpose::run,
        .former_guards = guards != nullptr ? std::optional(guards->names()) : std::nullopt});
+  auto expanded = convert::find_expanded_values(options.format, text, arguments, converted.text);
   if (converted.diagnostics.forbid_output(options.bypass_conversion_errors))
-    return fail(converted.diagnostics.text_with_lines(), ErrorKind::invalid);
-  return converted;
+    return fail(expanded.describe(0, converted.diagnostics.text_with_lines()), ErrorKind::invalid);
+  return ConvertedFile{std::move(converted), std::move(expanded)};
 }
 
-// The converted text has the names of the variables, but components show their values.
+// A text converted from a Collector's has the names of the variables, but components show their
+// values.
 void hide_values_of_variables(const std::string& yaml, std::string_view converted,
                               ReferenceMask& mask) {
   const auto variable = [](const std::string& name) -> std::optional<std::string> {
@@ -48,10 +55,6 @@ void hide_values_of_variables(const std::string& yaml, std::string_view converte
 
 }  // namespace
 
-bool is_collector_format(const SourceOptions& options) {
-  return options.format.starts_with("otel");
-}
-
 bool is_converted(const SourceOptions& options, const std::string& path) {
   std::error_code ignored;
   return options.format != "alloy" && !std::filesystem::is_directory(path, ignored);
@@ -64,9 +67,13 @@ Result<runtime::ConfigSource> read_any_config(const SourceOptions& options, cons
   TRY(auto source, runtime::read_finished_config(path, warn));
   if (!is_converted(options, path)) return source;
   TRY(const auto converted, convert_file(options, source.files.front()->text, guards));
-  if (options.references != nullptr)
-    hide_values_of_variables(source.files.front()->text, converted.text, *options.references);
+  if (options.references != nullptr) {
+    options.references->add(converted.expanded.replacements);
+    if (options.format.starts_with("otel"))
+      hide_values_of_variables(source.files.front()->text, converted.text, *options.references);
+  }
   std::vector<std::string> warnings = converted.diagnostics.losses();
+  for (std::string& warning : warnings) warning = converted.expanded.references.apply(warning);
   if (guards != nullptr)
     std::ranges::move(guards->replace(converted.guards), std::back_inserter(warnings));
   if (warn) std::ranges::for_each(warnings, warn);

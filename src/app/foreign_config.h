@@ -13,7 +13,6 @@
 
 namespace alloy::app {
 
-bool is_collector_format(const SourceOptions& options);
 bool is_converted(const SourceOptions& options, const std::string& path);
 
 // Reads the path as --config.format and related flags say, but a directory always has files in our

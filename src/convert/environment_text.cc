@@ -34,7 +34,7 @@ Name read_name(std::string_view text) {
 
 }  // namespace
 
-std::string expand_environment(std::string_view text) {
+std::string expand_environment(std::string_view text, ExpandedVariables* expanded) {
   std::string out;
   for (size_t at = 0; at < text.size(); ++at) {
     if (text[at] != '$' || at + 1 == text.size()) {
@@ -48,6 +48,7 @@ std::string expand_environment(std::string_view text) {
       out += '$';
     } else if (const char* value = std::getenv(std::string(name.text).c_str()); value != nullptr) {
       out += value;
+      if (expanded != nullptr) expanded->emplace("${" + std::string(name.text) + "}", value);
     }
     at += name.size;
   }

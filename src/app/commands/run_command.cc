@@ -16,7 +16,7 @@ Result<int> run(RunOptions options, const Invocation& call) {
   TRY(check_options(options));
   ReferenceMask references;
   LogOutputs log;
-  if (is_collector_format(options.source)) {
+  if (options.source.format != "alloy") {
     options.source.references = &references;
     options.write_log = [&](std::string_view line) { log.write(references.apply_to_log(line)); };
   }

@@ -6,6 +6,7 @@
 #include "app/output/diagnostics_formats.h"
 #include "app/output/load_report.h"
 #include "app/output/masked_source.h"
+#include "app/reference_mask.h"
 #include "app/run_options.h"
 #include "app/service_blocks.h"
 #include "app/testing/test_file.h"
@@ -30,7 +31,10 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
   if (options.fail_on != "warning" && options.fail_on != "note")
     return fail("--fail-on must be warning or note", ErrorKind::invalid);
   const auto warn = [&](const std::string& loss) { call.console.err("(Warning) " + loss + "\n"); };
-  TRY(const auto source, read_any_config(options.source, call.arguments[0], warn));
+  ReferenceMask references;
+  SourceOptions reading = options.source;
+  if (reading.format != "alloy") reading.references = &references;
+  TRY(const auto source, read_any_config(reading, call.arguments[0], warn));
   runtime::ValidateOptions rules = {.components = built_in_components(),
                                     .components_left_out = components_left_out(),
                                     .services = describe_service_blocks(),
@@ -42,11 +46,17 @@ Result<int> validate(const ValidateCommandOptions& options, const Invocation& ca
   if (options.is_strict && !diagnostics.has_errors())
     diagnostics.merge(find_errors_by_loading(source, rules));
   if (options.is_portable) diagnostics.merge(runtime::find_unportable(source, rules.components));
+  mask_messages(diagnostics, [&](std::string& text) { text = references.apply_within(text); });
   if (format != DiagnosticsFormat::text) {
     mask_messages(diagnostics, masking_unquoted_secrets(source.files, schema_of_block));
     call.console.out(format_diagnostics(diagnostics, format));
   } else if (!diagnostics.empty()) {
-    print_diagnostics(diagnostics, source.files, call.console);
+    // An excerpt can't be masked, since the columns of its error would no longer fit.
+    auto quoted = source.files;
+    std::erase_if(quoted, [&](const syntax::SourcePointer& file) {
+      return masked(reading.references, file->text) != file->text;
+    });
+    print_diagnostics(diagnostics, quoted, call.console);
   }
   if (diagnostics.empty()) return 0;
   if (options.fail_on != "note" && !diagnostics.has_errors()) {

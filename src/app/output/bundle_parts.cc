@@ -25,8 +25,9 @@ SupportBundleParts bundle_parts(const BundledProgram& program) {
             // The configuration that `alloy otel` generates contains the values of variables, so
             // omit it.
             if (program.options.source.read) return NamedTexts();
-            return masked_sources(program.controller->sources(),
-                                  program.remote_controller->sources(), schema_of_block);
+            return masked_sources(
+                masked(program.options.source.references, program.controller->sources()),
+                program.remote_controller->sources(), schema_of_block);
           },
       .follow_log =
           [program](std::function<void(std::string_view)> follow) -> std::shared_ptr<void> {

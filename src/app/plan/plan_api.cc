@@ -106,7 +106,9 @@ Result<net::ServerResponse> plan_for(pages::ClientEvaluations::Text text, Asker 
                 render_masked(errors, next.files, context.find_schema, syntax::Colour::off));
   }
   runtime::Controller& controller = *context.controller;
-  const auto in_force = masked(context.references, controller.sources());
+  // A converted text has the values of variables, so both sides need them. The answer is masked.
+  const bool is_converted = context.convert && asker == Asker::owner;
+  const auto in_force = masked(is_converted ? nullptr : context.references, controller.sources());
   for (const syntax::SourcePointer& source : in_force) budget.allow_for_input(source->text.size());
   Settings before;
   Settings after;

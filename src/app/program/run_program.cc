@@ -36,6 +36,10 @@ Task<LoadResult> Program::load(Program* self) {
     const auto mask = [&](std::string& text) { text = self->references_->apply_within(text); };
     mask(loaded.error().message);
     mask_messages(loaded.error().diagnostics, mask);
+    // An excerpt can't be masked, since the columns of its error would no longer fit.
+    std::erase_if(loaded.error().sources, [&](const syntax::SourcePointer& source) {
+      return self->references_->apply(source->text) != source->text;
+    });
   }
   self->configuration_api_.loaded(loaded, masked(self->references_, self->controller_->sources()));
   using enum ConfigWatcher::Retry;

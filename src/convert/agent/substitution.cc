@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "convert/otelcol/reference_index.h"
 #include "text/go_strings.h"
 
 namespace alloy::convert::agent {
@@ -78,14 +79,16 @@ class Substitution {
  public:
   explicit Substitution(std::string_view text) : text_(text) {}
 
-  Result<std::string> all(std::set<size_t>* gaps) {
+  Result<std::string> all(std::set<size_t>* gaps, ExpandedVariables* expanded) {
     std::string out;
     size_t line = 1;
     for (size_t counted = 0; at_ < text_.size();) {
       for (; counted < out.size(); ++counted) line += out[counted] == '\n' ? 1 : 0;
       if (takes("${")) {
+        const size_t begin = at_ - 2;
         TRY(const std::string value, variable());
         if (value.empty() && gaps != nullptr) gaps->insert(line);
+        if (!value.empty() && expanded != nullptr) note(begin, value, *expanded);
         out += value;
       } else {
         if (rest().starts_with("$$")) ++at_;
@@ -97,6 +100,21 @@ class Substitution {
 
  private:
   std::string_view rest() const { return text_.substr(at_); }
+
+  // Notes the variable that was read from `begin` on, without its default, which may be a secret.
+  // A short value can only be found again together with the word that it stands in.
+  void note(size_t begin, const std::string& value, ExpandedVariables& expanded) const {
+    const auto word_at = [&](size_t at) {
+      const std::string_view text = text_.substr(at);
+      return std::string(text.begin(), std::ranges::find_if_not(text, is_name_character));
+    };
+    const std::string reference = "${" + word_at(begin + (text_[begin + 2] == '#' ? 3 : 2)) + "}";
+    expanded.emplace(reference, value);
+    if (value.size() >= otelcol::distinct_bytes_min) return;
+    while (begin > 0 && is_name_character(text_[begin - 1])) --begin;
+    const std::string before = word_at(begin);
+    expanded.emplace(before + reference + word_at(at_), before + value + word_at(at_));
+  }
 
   bool takes(std::string_view token) {
     if (!rest().starts_with(token)) return false;
@@ -189,8 +207,9 @@ class Substitution {
 
 }  // namespace
 
-Result<std::string> substitute(std::string_view text, std::set<size_t>* gaps) {
-  return Substitution(text).all(gaps);
+Result<std::string> substitute(std::string_view text, std::set<size_t>* gaps,
+                               ExpandedVariables* expanded) {
+  return Substitution(text).all(gaps, expanded);
 }
 
 }  // namespace alloy::convert::agent
