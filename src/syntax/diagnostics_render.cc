@@ -71,7 +71,9 @@ class RangeRenderer {
     const uint32_t column = number == start_.line ? start_.column
                             : number == end_.line ? end_.column
                                                   : 0;
-    size_t begin = column > bytes_before_place ? column - bytes_before_place : 0;
+    // Masking a secret may have made the line shorter than the column.
+    const size_t place = std::min<size_t>(column, line.size());
+    size_t begin = place > bytes_before_place ? place - bytes_before_place : 0;
     size_t end = std::min(line.size(), begin + line_bytes_max);
     while (begin > 0 && is_inside_character(line[begin])) --begin;
     while (end < line.size() && is_inside_character(line[end])) ++end;

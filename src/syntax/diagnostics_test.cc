@@ -84,6 +84,13 @@ TEST_CASE("of a long line only what is around the place is shown") {
             std::string(102, ' ') + "^^\n");
 }
 
+TEST_CASE("a place behind the end of a masked long line shows that end") {
+  const auto text = make_source("f.alloy", std::string(1000, 'a') + "end");
+  const Diagnostics diagnostics(
+      {Severity::error, {"f.alloy", {5000, 1, 5001}, {5001, 1, 5002}}, "no"});
+  CHECK(render(diagnostics, std::span(&text, 1), Colour::off).contains("aend\n"));
+}
+
 TEST_CASE("of many mistakes the first are shown, and how many there are") {
   Diagnostics diagnostics;
   for (int i = 0; i < 1000; ++i) diagnostics.add_error({}, "no");
