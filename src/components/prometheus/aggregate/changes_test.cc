@@ -261,6 +261,31 @@ TEST_CASE("a total with the labels of its one counter shows its resets, until an
   for (const double rate : rates_of(history)) CHECK(rate == doctest::Approx(1));
 }
 
+TEST_CASE("a counter is held back after a total with its labels, however the rule is removed") {
+  Bench bench(10s);
+  bench.selector = "c_total";
+  bench.configure();
+  // A source keeps its series, by which the aggregator remembers their places.
+  const SeriesRef kept = sample_text::series_named(bench.store, "c_total");
+  const int64_t began_ms = bench.now_ms();
+  const auto push = [&](int) {
+    const auto seconds = static_cast<double>(bench.now_ms() - began_ms) / 1000;
+    bench.push({{"c_total", 1e6 + seconds}, {"c_total,pod=a", seconds}});
+  };
+  bench.pass(100, push);
+  bench.selector = "";
+  SUBCASE("by a reload") { bench.configure(); }
+  SUBCASE("by a restart") {
+    bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));
+    bench.start();
+  }
+  bench.pass(295, push);
+  const History& history = bench.backend->histories.at("c_total");
+  CHECK(std::ranges::max(rates_of(history)) == doctest::Approx(2));
+  bench.pass(30, push);
+  CHECK(history.back().time_ms == bench.now_ms() - 1000);
+}
+
 TEST_CASE("a sum of pushed gauges that has been sent doesn't begin to wait for its type") {
   Bench bench(10s);
   bench.pass(200, [&](int second) {

@@ -11,6 +11,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/contains.h"
 #include "components/prometheus/aggregate/gathering.h"
 #include "components/prometheus/aggregate/replica_choice.h"
 #include "components/prometheus/aggregate/rules/rule_index.h"
@@ -92,8 +93,8 @@ struct Group {
     return is_unchanged() && (progress.is_own || progress.sent_ms == never);
   }
   bool hides_own_input() const {
-    return is_own_input && is_total() && !has_replicas && !has_own_values() && rule &&
-           rule->keeps_name;
+    return is_own_input && is_total() && !has_replicas && !has_own_values() &&
+           contains(outputs, result.get(), &SeriesRef::get);
   }
   // The inputs are gauge results of another aggregation, which move among the nodes as targets do.
   bool is_chained_gauge() const { return head.has_results && !is_total(); }
