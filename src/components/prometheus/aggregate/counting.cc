@@ -225,7 +225,7 @@ Counted Table::count_chosen(InputNumber number, const Reading& sample, const Buc
     last.is_start = true;
 
   if (sample.is_scraped && last.is_scraped && sample.step_ms > last.step_ms)
-    begin_round(int64_t{sample.arrived_s} * 1000, sample.step_ms);
+    note_longer_step(last, sample);
 
   Reading next = sample;
   next.step_ms = step_after(last, sample, group) & Reading::step_max_ms;

@@ -74,6 +74,25 @@ TEST_CASE("a result has all targets when their scrape interval gets longer" * la
   }
 }
 
+TEST_CASE("a longer scrape interval of one job doesn't hold up the results of another") {
+  Bench bench{1min};
+  const auto scrape = [&](const std::string& name, Duration interval) {
+    const Sample report{nullptr, bench.now_ms(), 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = interval});
+    bench.push({{name, 5}});
+  };
+  bench.pass(720, [&](int second) {
+    if (second % 15 != 0) return;
+    if (second <= 300 || second == 540) scrape("g,job=slow,pod=a", second <= 300 ? 15s : 240s);
+    scrape("g,job=other,pod=stays", 15s);
+    if (second < 560) scrape("g,job=other,pod=vanishes", 15s);
+  });
+  const auto [time_ms, sum] = bench.backend->histories.at("g,job=other").back();
+  CHECK(time_ms >= bench.now_ms() - 75'000);
+  CHECK(sum == 5);
+}
+
 TEST_CASE_FIXTURE(Targets, "a restart that shortens the scrape interval loses no counts") {
   scrape_for(400);
   bench.send(bench.aggregator->close_at_stop(Closings::Occasion::usual));

@@ -359,13 +359,23 @@ void Table::give_up(const OwnerTest& is_chosen) {
   });
 }
 
-void Table::begin_round(int64_t now_ms, int64_t step_ms) {
-  const int64_t spare_ms = now_ms - new_round_.last_ms - timing_.delay_max_ms;
+// Returns the round that is under way, or else a new one.
+Table::NewRound& Table::round_at(int64_t now_ms) {
+  const int64_t spare_ms =
+      now_ms - std::max(new_round_.last_ms, new_round_.longer_ms) - timing_.delay_max_ms;
   const auto is_in_round = [&](const Group& group) { return spare_ms <= group.step_ms; };
   if (spare_ms > new_round_.step_ms && std::ranges::none_of(groups_, is_in_round))
     new_round_ = {.first_ms = now_ms};
-  new_round_.last_ms = now_ms;
-  new_round_.step_ms = std::max(new_round_.step_ms, step_ms);
+  return new_round_;
+}
+
+// The interval was changed before the next scrape at the former one, which may have been late.
+void Table::note_longer_step(const Reading& last, const Reading& sample) {
+  const int64_t now_ms = int64_t{sample.arrived_s} * 1000;
+  NewRound& round = round_at(now_ms);
+  round.longer_ms = now_ms;
+  round.step_ms = std::max<int64_t>(round.step_ms, sample.step_ms);
+  round.changed_ms = std::max(round.changed_ms, last.time_ms + 2 * int64_t{last.step_ms});
 }
 
 void Table::postpone(uint32_t pause_s, uint32_t now_s) {

@@ -268,7 +268,7 @@ class Table {
   // Subtracts a pause of the program from the age of all inputs.
   void postpone(uint32_t pause_s, uint32_t now_s);
   // Gives each target a whole scrape interval from now on before it is overdue.
-  void begin_round(int64_t now_ms, int64_t step_ms = 0);
+  void begin_round(int64_t now_ms) { round_at(now_ms).last_ms = now_ms; }
   // Removes the inputs that have been idle for too long, and groups that have ended.
   enum class Room : uint8_t { enough, lacking };
   void forget_idle(uint32_t now_s, Room room);
@@ -341,10 +341,22 @@ class Table {
   // A start, a pause, a move of targets or a longer scrape interval may skip a scrape without a
   // staleness marker. Silence then only counts after every target has had a whole interval.
   struct NewRound {
-    int64_t first_ms = 0;  // Series that were overdue before this time get no extra wait.
-    int64_t last_ms = 0;   // The last time that this wait was restarted.
-    int64_t step_ms = 0;   // The longest of the new scrape intervals, or 0.
+    int64_t first_ms = 0;    // Series that were overdue before this time get no extra wait.
+    int64_t last_ms = 0;     // The last time that this wait was restarted.
+    int64_t step_ms = 0;     // The longest of the new scrape intervals, or 0.
+    int64_t longer_ms = 0;   // When a series last came with a longer interval than before.
+    int64_t changed_ms = 0;  // The intervals were changed before this time.
+
+    // Returns when a series has had its turn. If it was scraped at its usual interval after the
+    // change, and can't have moved since, the longer interval is probably that of another job.
+    int64_t end_for(const Reading& reading, const Group& group, int64_t own_step_ms) const {
+      if (reading.time_ms > std::max(changed_ms, last_ms) && group.step_ms < step_ms)
+        return last_ms + own_step_ms;
+      return std::max(last_ms, longer_ms) + std::max(own_step_ms, step_ms);
+    }
   };
+  NewRound& round_at(int64_t now_ms);
+  void note_longer_step(const Reading& last, const Reading& sample);
   int64_t expected_step(const Reading& reading, const Group& group) const {
     return group.step_of(reading) != 0 ? group.step_of(reading) : timing_.interval_ms;
   }
@@ -364,7 +376,7 @@ class Table {
     // end.
     if (group.head.has_results && !reading.has_ended) due_ms += step_ms + delay_ms;
     if (is_regular(reading, group) && !reading.has_ended && due_ms + delay_ms > new_round_.first_ms)
-      due_ms = std::max(due_ms, new_round_.last_ms + std::max(step_ms, new_round_.step_ms));
+      due_ms = std::max(due_ms, new_round_.end_for(reading, group, step_ms));
     // Series that failed together return one by one, each with its own increase for the outage.
     const int64_t unsent_ms = reading.has_ended ? 0 : delay_ms;
     if (group.returned_s != 0 && (reading.has_ended || !reading.is_scraped) &&
