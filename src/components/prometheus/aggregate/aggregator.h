@@ -95,7 +95,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   // Another node doesn't answer, so the silence of a target doesn't show that it has gone.
   void await_targets() {
     const MutexLock lock(mutex_);
-    table_.begin_round(to_unix_milliseconds(clock_.wall()));
+    table_.await_member(to_unix_milliseconds(clock_.wall()));
   }
   void set_singleton(bool is_singleton) {
     const MutexLock lock(mutex_);

@@ -229,11 +229,12 @@ class Closer {
  private:
   // An upstream aggregation sends each result late, once it is complete, and backlogs arrive in the
   // same way. A new result doesn't know which inputs are still to come, so it waits a while for all
-  // of them.
+  // of them. It also waits for a member that doesn't answer, whose series it has never seen.
   bool awaits_further_inputs(const Group& group, const InputSummary& inputs) const {
+    if (group.progress.sent_ms != never || !inputs.is_waiting()) return false;
+    if (table_.awaits_member(now_ms_)) return true;
     const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
-    return (group.head.has_results || group.has_had_backlog) && group.progress.sent_ms == never &&
-           inputs.is_waiting() &&
+    return (group.head.has_results || group.has_had_backlog) &&
            now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
   }
 

@@ -269,6 +269,12 @@ class Table {
   void postpone(uint32_t pause_s, uint32_t now_s);
   // Gives each target a whole scrape interval from now on before it is overdue.
   void begin_round(int64_t now_ms) { round_at(now_ms).last_ms = now_ms; }
+  // Notes that another member doesn't answer, and may be holding the samples of its targets.
+  void await_member(int64_t now_ms) { begin_round(member_missed_ms_ = now_ms); }
+  bool awaits_member(int64_t now_ms) const {
+    return now_ms >= member_missed_ms_ &&
+           now_ms < member_missed_ms_ + std::min(timing_.delay_max_ms, transit_max_ms);
+  }
   // Removes the inputs that have been idle for too long, and groups that have ended.
   enum class Room : uint8_t { enough, lacking };
   void forget_idle(uint32_t now_s, Room room);
@@ -419,6 +425,7 @@ class Table {
   int64_t placed_ms_ = 0;  // When the owners in a cluster last changed.
   int64_t reloaded_ms_ = 0;
   int64_t woke_ms_ = 0;
+  int64_t member_missed_ms_ = 0;
   int64_t first_time_ms_ = 0;
   int64_t first_sum_ms_ = 0;  // The first scrape of a gauge since `first_time_ms_`.
   int64_t common_begin_ms_ = never;

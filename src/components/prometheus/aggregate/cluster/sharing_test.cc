@@ -43,6 +43,35 @@ TEST_CASE_FIXTURE(Fixture, "no sum of gauges lacks the targets of a node that do
     for (const auto& [time_ms, sum] : points) REQUIRE((sum == 3 || !name.starts_with('g')));
 }
 
+TEST_CASE_FIXTURE(Fixture, "a new sum of gauges has the targets of a node that doesn't answer" *
+                               large_test()) {
+  std::string config(sharing_config);
+  config.replace(config.find("2s"), 2, "9s") += "max_delay = \"4s\"\n" + std::string(sharing_rule);
+  for (AggregateNode& node : nodes) REQUIRE(node.harness.update(config));
+  while ((began_ms + age() / 1ms) % 9000 != 2000) pass(1);
+  set_unreachable({"c"});
+  for (AggregateNode& node : nodes)
+    REQUIRE(node.harness.update(config + "\nrule {\nmatch = \"g\"\nby = [\"job\"]\n}\n"));
+  const int64_t first_point_ms = began_ms + age() / 1ms + 7000;
+  for (int second = 0; second < 40; ++second, pass(1)) {
+    if (second == 12) set_unreachable({});
+    const Sample report{nullptr, began_ms + age() / 1ms, 1};
+    const BatchTargetScope scope(nullptr, nullptr,
+                                 {.reports = {&report, 1}, .scrape_interval = 1s});
+    for (AggregateNode& node : nodes) {
+      for (size_t job = 0; job < jobs; ++job)
+        CHECK(sample_text::send(*receiver_of(node.harness), node.store, report.timestamp_ms,
+                                {{fmt::format("g,job={},pod={}", job, node.name), 1}}));
+    }
+  }
+  const MutexLock lock(network.mutex);
+  for (size_t job = 0; job < jobs; ++job) {
+    const auto& points = network.backend[fmt::format("g,job={}", job)];
+    CHECK(points.contains(first_point_ms));
+    for (const auto& [time_ms, sum] : points) CHECK(sum == 3);
+  }
+}
+
 TEST_CASE_FIXTURE(Fixture, "prometheus.aggregate loses nothing while its owner can't be reached" *
                                large_test()) {
   set_unreachable({"b"});
