@@ -22,6 +22,11 @@ namespace {
 constexpr size_t label_bytes_max = 16 << 20;
 // Written labels stay in memory until the last rule is done, so all rules share this limit.
 constexpr size_t written_bytes_max = 256 << 20;
+// Doubling up to those limits would take a tenth of a second for each series. So once a rule writes
+// more than is usual, none may write more than a multiple of what the labels are at that moment.
+constexpr size_t usual_written_bytes = 4 << 10;
+constexpr size_t growth_factor_max = 32;
+constexpr size_t overhead_bytes_per_label = 64;
 
 bool is_name_start(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; }
 bool is_name_byte(char c) { return is_name_start(c) || (c >= '0' && c <= '9'); }
@@ -165,25 +170,33 @@ size_t mapped_bytes(const RelabelRule& rule, const LabelBuilder& labels) {
   const auto copies = static_cast<size_t>(std::ranges::count(rule.replacement, '$'));
   size_t bytes = 0;
   for (const Label& label : labels.labels())
-    bytes += label.name.size() * copies + rule.replacement.size() + label.value.size();
+    bytes += label.name.size() * copies + rule.replacement.size() + label.value.size() +
+             overhead_bytes_per_label;
   return bytes;
 }
 
-bool becomes_too_long(const RelabelRule& rule, std::string_view value, const LabelBuilder& labels,
-                      size_t bytes_max) {
-  if (rule.action == RelabelAction::labelmap) return mapped_bytes(rule, labels) > bytes_max;
+// Returns the most bytes that the rule can write. A usual amount is only estimated.
+size_t written_bytes(const RelabelRule& rule, std::string_view value, const LabelBuilder& labels) {
+  if (rule.action == RelabelAction::labelmap) return mapped_bytes(rule, labels);
   const size_t copies_max = rule.replacement.size() + rule.target_label.size() + 1;
-  if (value.size() * copies_max <= bytes_max) return false;
+  if (value.size() * copies_max <= usual_written_bytes) return value.size();
   const size_t copies =
       std::ranges::count(rule.replacement, '$') + std::ranges::count(rule.target_label, '$');
-  return value.size() * std::max<size_t>(copies, 1) > bytes_max;
+  return value.size() * std::max<size_t>(copies, 1);
+}
+
+size_t size_of(const LabelBuilder& labels) {
+  size_t bytes = 0;
+  for (const Label& label : labels.labels())
+    bytes += label.name.size() + label.value.size() + overhead_bytes_per_label;
+  return bytes;
 }
 
 void note_too_long(const RelabelRule& rule) {
   ReachedLimits::note(
       ReachedLimits::Kind::relabel_too_long,
-      "a relabelling rule drops a target, series or line, because it exceeds its share of memory "
-      "or the labels would exceed 16 MiB",
+      "a relabelling rule drops a target, series or line, because the rules multiply its labels, "
+      "or these would exceed 16 MiB",
       {{"action", name_of(rule.action)},
        {"source_labels", fmt::format("{}", fmt::join(rule.source_labels, ","))},
        {"regex", rule.regex.source()},
@@ -250,20 +263,33 @@ std::string change_case(std::string_view text, bool to_lower) {
 
 }  // namespace
 
-bool RelabelRules::apply(LabelBuilder& labels, LabelNameRules names) const {
+// The state of one label set on its way through the rules.
+struct RelabelRules::Pass {
   std::string buffer;
+  size_t grown_bytes_max = 0;
+
+  bool allows_growth(const RelabelRule& rule, size_t bytes, const LabelBuilder& labels) {
+    if (bytes <= usual_written_bytes || !writes_text(rule)) return true;
+    if (grown_bytes_max == 0)
+      grown_bytes_max = growth_factor_max * std::max(size_of(labels), usual_written_bytes);
+    return bytes <= grown_bytes_max;
+  }
+};
+
+bool RelabelRules::apply(LabelBuilder& labels, LabelNameRules names) const {
+  Pass pass;
   for (size_t i = 0; i < rules_.size(); ++i) {
-    if (!apply(rules_[i], compiled_[i], labels, names, buffer)) return false;
+    if (!apply(rules_[i], compiled_[i], labels, names, pass)) return false;
   }
   return true;
 }
 
 bool RelabelRules::apply(LabelBuilder& labels, std::vector<Step>& steps) const {
-  std::string buffer;
+  Pass pass;
   steps.clear();
   for (size_t i = 0; i < rules_.size(); ++i) {
     const std::vector<Label> before(labels.labels().begin(), labels.labels().end());
-    const bool kept = apply(rules_[i], compiled_[i], labels, LabelNameRules::legacy, buffer);
+    const bool kept = apply(rules_[i], compiled_[i], labels, LabelNameRules::legacy, pass);
     steps.push_back({.rule = i,
                      .changed = kept && !std::ranges::equal(before, labels.labels()),
                      .dropped = !kept});
@@ -273,10 +299,11 @@ bool RelabelRules::apply(LabelBuilder& labels, std::vector<Step>& steps) const {
 }
 
 bool RelabelRules::apply(const RelabelRule& rule, const Compiled& compiled, LabelBuilder& labels,
-                         LabelNameRules names, std::string& buffer) {
+                         LabelNameRules names, Pass& pass) {
   using enum RelabelAction;
-  const std::string_view value = source_value(rule, labels, buffer);
-  if (becomes_too_long(rule, value, labels, compiled.bytes_max)) [[unlikely]] {
+  const std::string_view value = source_value(rule, labels, pass.buffer);
+  const size_t bytes = written_bytes(rule, value, labels);
+  if (bytes > compiled.bytes_max || !pass.allows_growth(rule, bytes, labels)) [[unlikely]] {
     note_too_long(rule);
     return false;
   }

@@ -106,8 +106,9 @@ class RelabelRules {
 
  private:
   struct Compiled;
+  struct Pass;
   static bool apply(const RelabelRule& rule, const Compiled& compiled, LabelBuilder& labels,
-                    LabelNameRules names, std::string& buffer);
+                    LabelNameRules names, Pass& pass);
   static void replace_label(const RelabelRule& rule, const Compiled& compiled,
                             std::string_view value, LabelBuilder& labels, LabelNameRules names);
   static void map_labels(const RelabelRule& rule, const Compiled& compiled, LabelBuilder& labels);

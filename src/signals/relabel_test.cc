@@ -57,6 +57,22 @@ TEST_CASE("rules that double the names of labels drop their set, which is counte
   CHECK(log.contains(R"(would exceed 16 MiB" action=labelmap)"));
 }
 
+TEST_CASE("rules that multiply the labels drop their set long before it takes megabytes") {
+  const auto mapping = [](int count) {
+    std::vector<RelabelRule> rules;
+    for (int i = 0; i < count; ++i)
+      rules.push_back(
+          {.replacement = fmt::format("${{1}}_{}", i), .action = RelabelAction::labelmap});
+    return rules;
+  };
+  CHECK((relabel({{"a", "x"}}, mapping(9)) != "dropped"));
+  CHECK((relabel({{"a", "x"}}, mapping(14)) == "dropped"));
+  const RelabelRule joining = {.source_labels = {"a", "a"}, .target_label = "a"};
+  CHECK((relabel({{"a", "x"}}, std::vector(19, joining)) == "dropped"));
+  const std::string large(100'000, 'x');
+  CHECK((relabel({{"a", large}}, std::vector(4, joining)) != "dropped"));
+}
+
 TEST_CASE("a rule that repeats a short label too often drops it with its set") {
   RelabelRule rule = {.source_labels = {"a"}, .target_label = "a"};
   for (int i = 0; i < 20'000; ++i) rule.replacement += "$1";

@@ -24,7 +24,7 @@ LIMITS = [
     ("different metadata", "components/prometheus/remote_write", "contents_max metadata_bytes_max"),
     ("targets that one answer", "signals", "usual_bytes_max long_bytes_max"),
     ("targets of a `local.file_match`", "signals", "usual_bytes_max long_bytes_max"),
-    ("source labels of a relabelling rule", "signals", "written_bytes_max"),
+    ("source labels of a relabelling rule", "signals", "written_bytes_max usual_written_bytes growth_factor_max overhead_bytes_per_label"),
     ("a command other than", "app/commands", "command_bytes_base command_growth_max"),
     ("a message to `alloy lsp`", "lsp", "request_bytes_max"),
     ("a request that takes turns", "services/pages", "answering_bytes_base"),
