@@ -17,6 +17,8 @@ namespace {
 constexpr Duration secrets_interval = 5min;
 // Jobs that have ended are removed this often.
 constexpr Duration reap_interval = 1min;
+// While new jobs get their targets in turns, the running scrapes have this time between two turns.
+constexpr Duration pause_for_scrapes = 10ms;
 
 Monitor decode_monitor(JsonNode object) {
   Monitor monitor;
@@ -231,7 +233,10 @@ Task<> Operator::tend(Session* session, StopToken stop) {
     const bool has_new_peers = session->has_new_peers.exchange(false);
     distribute(*session,
                has_new_peers ? TargetSources::Wanted::all : TargetSources::Wanted::changed);
-    co_await kubernetes::rest_after_work(&options_.clock, began, stop);
+    if (session->sources->has_waiting_jobs())
+      co_await sleep_for(pause_for_scrapes, stop);
+    else
+      co_await kubernetes::rest_after_work(&options_.clock, began, stop);
   }
 }
 
@@ -318,6 +323,7 @@ void Operator::distribute(Session& session, TargetSources::Wanted wanted) {
     discovery_metrics_.set_targets(news.job, news.discovered, options_.clock.wall());
   }
   discovery_metrics_.end();
+  if (session.sources->has_waiting_jobs()) session.news.notify();
 }
 
 void Operator::show(const Session& session) {

@@ -105,8 +105,19 @@ void TargetSources::put_groups(Source& source, std::vector<discovery::TargetGrou
 
 std::vector<TargetSources::JobNews> TargetSources::take_news(Wanted wanted) {
   std::vector<JobNews> all;
-  for (auto& [name, known] : jobs_)
-    if (auto news = news_of(known, wanted)) all.push_back(*std::move(news));
+  // A new job relabels all targets of its sources, while the running scrapes wait for this strand.
+  constexpr size_t new_targets_per_turn = 20'000;
+  size_t new_targets = 0;
+  has_waiting_jobs_ = false;
+  for (auto& [name, known] : jobs_) {
+    const bool is_new = !known.has_seen_all;
+    if (is_new && new_targets >= new_targets_per_turn) {
+      has_waiting_jobs_ = true;
+    } else if (auto news = news_of(known, wanted)) {
+      if (is_new) new_targets += news->discovered;
+      all.push_back(*std::move(news));
+    }
+  }
   for (auto& [key, source] : sources_) source->changed.clear();
   return all;
 }

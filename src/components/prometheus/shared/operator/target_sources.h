@@ -43,6 +43,8 @@ class TargetSources {
   enum class Wanted : unsigned char { changed, all };
   // Returns the target changes of each job whose sources have all been read.
   std::vector<JobNews> take_news(Wanted wanted);
+  // Tells whether take_news() has left new jobs to its next call.
+  bool has_waiting_jobs() const { return has_waiting_jobs_; }
   // Asks all sources to stop, and waits for them.
   Task<> close();
 
@@ -71,6 +73,7 @@ class TargetSources {
   std::map<SourceKey, std::unique_ptr<Source>> sources_;
   std::vector<std::unique_ptr<Source>> ending_;
   std::map<std::string, KnownJob> jobs_;
+  bool has_waiting_jobs_ = false;
 };
 
 }  // namespace alloy::prometheus::operators
