@@ -30,7 +30,8 @@ struct ForeachArguments {
         optional<&ForeachArguments::id>("id", "Field that identifies an item."),
         optional<&ForeachArguments::hash_string_id>(
             "hash_string_id",
-            "Whether to hash texts for the names of the children. A credential always is."),
+            "Whether to hash texts for the names of the children. A credential always is, as "
+            "are items whose names would be alike."),
         optional<&ForeachArguments::enable_metrics>(
             "enable_metrics", "Whether to export the metrics of the children."));
   }
@@ -52,14 +53,16 @@ std::vector<std::string> name_children(const ForeachArguments& arguments, const 
                                        const Logger& logger) {
   std::vector<std::string> spelled;
   std::vector<std::string> fingerprints;
+  std::vector<Value> identities;
   for (const Value& item : arguments.collection) {
-    const Value identity = identity_of(item, arguments.id, logger);
+    const Value& identity = identities.emplace_back(identity_of(item, arguments.id, logger));
     spelled.push_back(item_fingerprint(identity, arguments.hash_string_id));
     const bool is_secret =
         has_password(identity) || is_secret_name(item.is_string() ? arguments.var : arguments.id);
     fingerprints.push_back(is_secret ? item_fingerprint(identity, true) : spelled.back());
   }
   take_over_former_folders(folder, fingerprints, spelled, logger);
+  tell_apart(identities, fingerprints);
   return child_names(fingerprints);
 }
 
