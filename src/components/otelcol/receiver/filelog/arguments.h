@@ -147,13 +147,10 @@ struct Arguments {
         optional<&T::max_log_size_behavior>("max_log_size_behavior",
                                             "Whether to split or truncate a longer record.")
             .ours(),
-        optional<&T::on_truncate>(
-            "on_truncate", "What to read of a file that becomes shorter but keeps its beginning.")
-            .ours(),
+        optional<&T::on_truncate>("on_truncate", "What to read of a shortened file.").ours(),
         optional<&T::encoding>("encoding", "IANA name of the encoding, or nop if it is no text."),
         optional<&T::force_flush_period>("force_flush_period",
-                                         "How long an incomplete record at the end of a file waits "
-                                         "before it is passed on; 0 means for ever."),
+                                         "How long an incomplete last record waits; 0: for ever."),
         optional<&T::delete_after_read>(
             "delete_after_read", "Whether to delete files once all of their records are durable."),
         optional<&T::include_file_record_number>(
