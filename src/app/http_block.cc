@@ -353,7 +353,11 @@ class HttpBlock final : public runtime::ConfiguredService {
                            policy == net::ClientAuth::refuse_all;
     if (is_strict && has_new_guard(schema_of<HttpArguments>, &applied_, &only_tls)) {
       logger_.warn("client certificates can't be checked, so every request is refused");
-      refuse_clients(Except::nothing);
+      // Unless the old settings check the nodes of the cluster, nothing would keep strangers out.
+      const bool knows_nodes = applied_.tls && applied_.tls->options().client_auth ==
+                                                   net::ClientAuth::require_and_verify_client_cert;
+      http_.set_node_trust(HttpService::NodeTrust::none);
+      http_.set_auth(HttpAuth{.refuses_nodes = !knows_nodes});
     } else if (auto auth = auth_of(wanted)) {
       http_.set_auth(std::move(auth));
       if (!is_strict) http_.set_node_trust(HttpService::NodeTrust::none);

@@ -123,6 +123,15 @@ class Tls(Story):
             if self.ask(server, client) == b"":
                 raise ConnectionError("hung up")
 
+    def test_the_routes_of_the_cluster_are_shut_while_a_new_authority_is_missing(self):
+        server = Certificate(self.folder)
+        alloy = self.enter(Alloy(self.folder, "", ["--cluster.enabled", "--cluster.advertise-address=127.0.0.1"]))
+        route = alloy.url("/api/v1/ckit/transport/message")
+        self.assertNotEqual(http(route, method="POST")[0], 401)
+        more = f'client_ca_file = "{self.folder}/missing"\n    client_auth_type = "RequireAndVerifyClientCert"'
+        self.assertEqual(alloy.reload(TLS.format(cert=server.cert, key=server.key, more=more))[0], 400)
+        self.assertEqual(http(route, method="POST")[0], 401)
+
     def test_a_reload_turns_it_off_and_on(self):
         server = Certificate(self.folder)
         self.run_with(server)
