@@ -357,7 +357,7 @@ class OnlyTheAddressDiffers(StoreStory):
         def config(sites):
             items = ", ".join(f'{{name = {names[site]}, port = {clients[site].port}, url = "{self.backend.url(site)}"}}' for site in sites)
             template = (re.sub(rf"= {clients['a'].port}\b", "= item.port", clients["a"].receiver(f"{LOKI}.out"))
-                        + block(LOKI, "out", endpoint(LOKI, "URL")).replace('"URL"', "item.url"))
+                        + block(LOKI, "out", endpoint(LOKI, "URL")).replace('"URL', 'item.url + "'))
             return block("foreach", "each", f'collection = [{items}]\nvar = "item"\nid = "name"\ntemplate {{\n{template}}}')
         self.start(config("ab"))
         clients["a"].send(ITEMS, "red")
