@@ -158,6 +158,15 @@ class Guards(Story):
             self.assertEqual(alloy.component(f"foreach.{label}")["createdModuleIDs"], [f"foreach.{label}/foreach_{name}_1"])
         self.assertNotIn("PRIVATE", alloy.log())
 
+    def test_different_items_with_one_name_get_a_warning(self):
+        config = 'foreach "f" {\ncollection = [%s]\nvar = "each"\ntemplate {\n}\n}\n'
+        alloy = self.enter(Alloy(self.folder, config % '"a-b", "a-b", "c"', args=["--stability.level=experimental"]))
+        for count, items in enumerate(('"a-b", "a.b"', 'to_secret("a"), to_secret("b")')):
+            self.assertEqual(alloy.log().count("different items get the same name") > 0, count > 0)
+            before = alloy.log().count("different items get the same name")
+            self.assertEqual(alloy.reload(config % items)[0], 200)
+            eventually(lambda before=before: alloy.log().count("different items get the same name") > before)
+
     def test_a_failed_start_shows_no_secrets_around_the_error(self):
         for error in ("no_such_argument = 1", "= ="):
             alloy = Alloy(self.folder, f"""

@@ -351,26 +351,6 @@ class OnlyTheAddressDiffers(StoreStory):
         self.reload(config('"one"', "renewed"))
         self.check_arrivals({"a": client.acknowledged})
 
-    def leave_first_of_two_items(self, names, change):
-        clients = {site: Client("api") for site in "ab"}
-
-        def config(sites):
-            items = ", ".join(f'{{name = {names[site]}, port = {clients[site].port}, url = "{self.backend.url(site)}"}}' for site in sites)
-            template = (re.sub(rf"= {clients['a'].port}\b", "= item.port", clients["a"].receiver(f"{LOKI}.out"))
-                        + block(LOKI, "out", endpoint(LOKI, "URL")).replace('"URL', 'item.url + "'))
-            return block("foreach", "each", f'collection = [{items}]\nvar = "item"\nid = "name"\ntemplate {{\n{template}}}')
-        self.start(config("ab"))
-        clients["a"].send(ITEMS, "red")
-        clients["b"].send(ITEMS, "blue")
-        change(config("b"))
-        self.check_arrivals({"b": clients["b"].acknowledged})
-
-    def test_an_item_does_not_inherit_from_one_whose_name_differs_in_a_sign(self):
-        self.leave_first_of_two_items({"a": '"team-a"', "b": '"team.a"'}, self.reload)
-
-    def test_an_item_does_not_inherit_from_one_whose_name_is_another_secret(self):
-        self.leave_first_of_two_items({"a": 'to_secret("first")', "b": 'to_secret("second")'}, self.restart)
-
     def test_an_open_batch_does_not_stay_in_an_item_that_passes_to_the_next_customer(self):
         clients = {site: Client("spans") for site in "abc"}
 

@@ -30,8 +30,7 @@ struct ForeachArguments {
         optional<&ForeachArguments::id>("id", "Field that identifies an item."),
         optional<&ForeachArguments::hash_string_id>(
             "hash_string_id",
-            "Whether to hash texts for the names of the children. A credential always is, as "
-            "are items whose names would be alike."),
+            "Whether to hash texts for the names of the children. A credential always is."),
         optional<&ForeachArguments::enable_metrics>(
             "enable_metrics", "Whether to export the metrics of the children."));
   }
@@ -53,16 +52,22 @@ std::vector<std::string> name_children(const ForeachArguments& arguments, const 
                                        const Logger& logger) {
   std::vector<std::string> spelled;
   std::vector<std::string> fingerprints;
-  std::vector<Value> identities;
+  std::map<std::string, Value> first_with;
+  bool are_alike = false;
   for (const Value& item : arguments.collection) {
-    const Value& identity = identities.emplace_back(identity_of(item, arguments.id, logger));
+    const Value identity = identity_of(item, arguments.id, logger);
     spelled.push_back(item_fingerprint(identity, arguments.hash_string_id));
     const bool is_secret =
         has_password(identity) || is_secret_name(item.is_string() ? arguments.var : arguments.id);
     fingerprints.push_back(is_secret ? item_fingerprint(identity, true) : spelled.back());
+    const auto [first, is_new] = first_with.try_emplace(fingerprints.back(), identity);
+    are_alike = are_alike || (!is_new && !is_same(first->second, identity));
   }
+  if (are_alike)
+    logger.warn(
+        "different items get the same name, so one can inherit the unsent data of another; set "
+        "hash_string_id, or an id that is no secret");
   take_over_former_folders(folder, fingerprints, spelled, logger);
-  tell_apart(identities, fingerprints);
   return child_names(fingerprints);
 }
 

@@ -76,9 +76,6 @@ class ForeachNode final : public Node {
 
 // Returns the part of a child's name that represents its item. Equal items have equal parts.
 std::string item_fingerprint(const Value& item, bool hash_strings);
-// Gives different items with one fingerprint, such as "a-b" and "a.b" or two secrets, one each.
-// Numbered by position, one would take over the child of the other, with its unsent data.
-void tell_apart(std::span<const Value> items, std::span<std::string> fingerprints);
 // Tells whether the item is a URL with a password, which must not appear in a child's name.
 bool has_password(const Value& item);
 // Numbers the items that have the same fingerprint: "foreach_a_1", "foreach_a_2".

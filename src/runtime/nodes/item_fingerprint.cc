@@ -1,14 +1,11 @@
 // The names of foreach children, which appear in ids, metrics and folders, and so have to be
 // Grafana Alloy's: hashes are over the texts that Go's fmt prints with %#v.
-#include <map>
-
 #include "base/formats/unicode.h"
 #include "base/formats/url_credentials.h"
 #include "base/text.h"
 #include "runtime/nodes/foreach_node.h"
 #include "schema/hidden.h"
 #include "text/digest.h"
-#include "values/secret.h"
 
 namespace alloy::runtime {
 namespace {
@@ -29,11 +26,7 @@ std::string go_floating(double value) {
   return has_many_digits ? text : format_double(value);
 }
 
-enum class Secrets : unsigned char { alike, told_apart };
-
-void append_go(std::string& out, const Value& value, bool is_inside, Secrets secrets) {
-  if (const SecretText* secret = secrets == Secrets::told_apart ? value.secret() : nullptr)
-    return append_quoted(out, secret->text());
+void append_go(std::string& out, const Value& value, bool is_inside) {
   switch (value.type()) {
     case ValueType::null:
       out += is_inside ? "interface {}(nil)" : "<nil>";
@@ -59,7 +52,7 @@ void append_go(std::string& out, const Value& value, bool is_inside, Secrets sec
       const auto& array = *value.as_array();
       for (size_t i = 0; i < array.size(); ++i) {
         if (i > 0) out += ", ";
-        append_go(out, array.at(i), true, secrets);
+        append_go(out, array.at(i), true);
       }
       out += '}';
       return;
@@ -80,7 +73,7 @@ void append_go(std::string& out, const Value& value, bool is_inside, Secrets sec
     if (member != members.front()) out += ", ";
     append_quoted(out, member->key);
     out += ':';
-    append_go(out, member->value, true, secrets);
+    append_go(out, member->value, true);
   }
   out += '}';
 }
@@ -120,24 +113,8 @@ std::string item_fingerprint(const Value& item, bool hash_strings) {
     }
   }
   std::string text;
-  append_go(text, item, false, Secrets::alike);
+  append_go(text, item, false);
   return sha256_hex(text);
-}
-
-void tell_apart(std::span<const Value> items, std::span<std::string> fingerprints) {
-  std::map<std::string, std::vector<size_t>> alike;
-  for (size_t i = 0; i < items.size(); ++i) alike[fingerprints[i]].push_back(i);
-  for (const auto& [fingerprint, places] : alike) {
-    if (places.size() == 1) continue;
-    std::vector<std::string> exact;
-    for (const size_t place : places) {
-      std::string text;
-      append_go(text, items[place], false, Secrets::told_apart);
-      exact.push_back(sha256_hex(text));
-    }
-    if (std::ranges::count(exact, exact.front()) == std::ssize(exact)) continue;
-    for (size_t i = 0; i < places.size(); ++i) fingerprints[places[i]] = std::move(exact[i]);
-  }
 }
 
 }  // namespace alloy::runtime
