@@ -109,6 +109,22 @@ class Agent(DoorStory):
         self.assertEqual(len(re.findall(r'client_ca_file += sys.env\(""\)', self.convert(self.text(UNSET, 2)).stdout)), len(self.doors))
         self.assertIn('api_key', self.convert(f"integrations:\n app_agent_receiver_configs:\n - server: {UNSET}\n").stdout)
 
+    def test_an_empty_variable_for_the_item_of_faro_shuts_it(self):
+        self.assertIn("api_key", self.convert(f"integrations:\n app_agent_receiver_configs:\n - {UNSET}\n").stdout)
+
+    def test_an_empty_variable_beside_a_bare_protocol_shuts_nothing(self):
+        start = "traces:\n configs:\n - name: a\n   remote_write: [{endpoint: 'a:1'}]\n   receivers:\n    otlp:\n     protocols:"
+        for rest in (f"\n      grpc: # endpoint: {UNSET}\n", ' {grpc: , http: {endpoint: "%s:4318"}}\n' % UNSET, f"\n      grpc:\n      {UNSET}\n"):
+            with self.subTest(rest):
+                self.assertNotIn("client_ca_file", self.convert(start + rest).stdout)
+        self.assertIn("client_ca_file", self.convert(f"{start}\n      grpc:\n       {UNSET}\n").stdout)
+
+    def test_a_shorter_value_of_a_variable_at_the_end_is_no_cut(self):
+        door, start = self.faro()
+        alloy = self.enter(Alloy(self.folder, start + "      api_key: a-key-that-is-much-longer\n", STATIC))
+        self.assertEqual(alloy.reload(start + "      api_key: ${NOT_SET_ANYWHERE:-a-shorter-key}")[0], 200)
+        self.assertEqual(alloy.component("faro.receiver.integrations_a")["health"]["state"], "healthy")
+
     def test_only_the_tls_settings_of_the_own_server_can_be_set(self):
         self.assertEqual([path for path in PATHS if path.startswith("http/") and not NOT_IN_THE_AGENT.search(path)],
                          ["http/tls/client_auth_type", "http/tls/client_ca_file"])

@@ -145,9 +145,28 @@ std::vector<std::string_view> guard_at(std::string_view listener, std::string_vi
   return {};
 }
 
+// Tells whether the file has a variable, or an alias, in the place of a value of this key.
+bool has_variable_for(std::string_view key, std::string_view written) {
+  for (size_t at = 0; (at = written.find(key, at)) != written.npos; at += key.size()) {
+    const size_t colon = written.find_first_not_of("\"' ", at + key.size());
+    if (colon == written.npos || written[colon] != ':') continue;
+    const size_t value = written.find_first_not_of(" \t\r\n", colon + 1);
+    if (value == written.npos || !std::string_view("$&*").contains(written[value])) continue;
+    const auto column_of = [&](size_t offset) {
+      size_t column = 0;
+      while (column < offset && written[offset - column - 1] != '\n') ++column;
+      return column;
+    };
+    if (!written.substr(at, value - at).contains('\n') || column_of(value) > column_of(at))
+      return true;
+  }
+  return false;
+}
+
 // Marks client authentication settings that a variable has emptied, since they admit everyone.
 struct LostGuards {
   const std::set<size_t>& gaps;
+  std::string_view written;  // The caller's text, with its variables.
   std::set<size_t> lines = {};
   std::set<size_t> lines_of_partial_keys = {};
 
@@ -159,7 +178,14 @@ struct LostGuards {
                                               "receivers",
                                               "jaeger_remote_sampling",
                                               "app_agent_receiver_configs"};
-    for (YamlNode& item : node.items) mark(item, listener);
+    for (YamlNode& item : node.items) {
+      constexpr std::string_view path_in_item[] = {"", "server", "api_key"};
+      const bool has_gap = gaps.contains(item.line) || gaps.contains(item.line - 1);
+      if (parent == "app_agent_receiver_configs" && item.is_null() && has_gap)
+        put(item, path_in_item, item.line);
+      else
+        mark(item, listener);
+    }
     for (YamlMember& member : node.members) {
       const std::string_view key = member.key;
       // The receiver for Kafka is a client.
@@ -172,7 +198,9 @@ struct LostGuards {
           gaps.contains(member.line) ||
           (path.size() == 1 && gaps.contains(member.line + 1) &&
            std::ranges::count(node.members, member.line + 1, &YamlMember::line) == 0);
-      if (!has_gap) continue;
+      // A bare `grpc:` is usual, so a gap in its comment or beside it doesn't count.
+      const bool is_protocol = path.size() > 2 && path[1] == "tls";
+      if (!has_gap || (is_protocol && !has_variable_for(key, written))) continue;
       if (path.size() == 1 ? trim(member.value.text).empty() : member.value.is_null())
         put(member.value, path, member.line);
       else if (key == "api_key" && gaps.contains(member.value.line))
@@ -205,10 +233,11 @@ Conversion refuse(std::string_view why) {
 }
 
 // Converts a text whose variables have been replaced.
-Conversion convert_expanded(const Input& input, const Flags& flags, const std::set<size_t>& gaps) {
+Conversion convert_expanded(const Input& input, const Flags& flags, const std::set<size_t>& gaps,
+                            std::string_view written) {
   auto root = read_source_file(input.text);
   if (!root) return refuse(root.error().message());
-  LostGuards lost{gaps};
+  LostGuards lost{gaps, written};
   lost.mark(*root);
   SourceReader reader;
   rename_old_sections(*root, reader);
@@ -248,13 +277,17 @@ Conversion convert(const Input& input) {
                       "environment variables: {}",
                       text.error().message()));
     expanded.text = *std::move(text);
+    // The closing brace shows that the file isn't cut off, however short the value is.
+    if (input.text.ends_with('}')) expanded.text += '\n';
     add_indirect_gaps(expanded.text, gaps);
   }
-  const auto convert_text = [&](const Input& each) { return convert_expanded(each, flags, gaps); };
+  const auto convert_text = [&](const Input& each) {
+    return convert_expanded(each, flags, gaps, input.text);
+  };
   if (!input.former_guards) return convert_text(expanded);
   // The search for a cut needs the expanded text, since the file itself need not be valid YAML.
   auto root = read_source_file(expanded.text);
-  if (root) LostGuards{gaps}.mark(*root);
+  if (root) LostGuards{gaps, input.text}.mark(*root);
   return convert_without_cut_listener(std::move(expanded), root, convert_text);
 }
 
