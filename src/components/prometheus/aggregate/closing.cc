@@ -232,10 +232,11 @@ class Closer {
   // of them. It also waits for a member that doesn't answer, whose series it has never seen.
   bool awaits_further_inputs(const Group& group, const InputSummary& inputs) const {
     if (group.progress.sent_ms != never || !inputs.is_waiting()) return false;
-    if (table_.awaits_member(now_ms_)) return true;
+    const int64_t waited_ms = now_ms_ - int64_t{group.first_arrived_s} * 1000;
+    if (table_.awaits_member(now_ms_) && waited_ms < timing_.stale_after_ms) return true;
     const int64_t turn_ms = std::max<int64_t>(inputs.step_ms, timing_.interval_ms);
     return (group.head.has_results || group.has_had_backlog) &&
-           now_ms_ < int64_t{group.first_arrived_s} * 1000 + turn_ms + timing_.delay_max_ms;
+           waited_ms < turn_ms + timing_.delay_max_ms;
   }
 
   // If counters are mistaken for gauges, each one that comes or goes is a spike in their sum.
