@@ -1,4 +1,6 @@
 // The `http` block: TLS and authentication of the program's HTTP server.
+#include <atomic>
+
 #include <fmt/format.h>
 
 #include "app/service_blocks.h"
@@ -324,6 +326,7 @@ class HttpBlock final : public runtime::ConfiguredService {
     for (const auto& warning : find_removed_guards(schema_of<HttpArguments>, &applied_, &arguments))
       logger_.warn(warning);
     applied_ = arguments;
+    refuses_nodes_ = false;
     const bool knows_nodes = arguments.tls && arguments.tls->options().client_auth ==
                                                   net::ClientAuth::require_and_verify_client_cert;
     using enum HttpService::NodeTrust;
@@ -340,7 +343,7 @@ class HttpBlock final : public runtime::ConfiguredService {
   void refuse_clients(Except except) override {
     http_.set_node_trust(HttpService::NodeTrust::none);
     if (except == Except::reloads) return http_.refuse_all_but_reloads();
-    http_.set_auth(HttpAuth());
+    http_.set_auth(HttpAuth{.refuses_nodes = refuses_nodes_});
   }
 
  private:
@@ -356,8 +359,8 @@ class HttpBlock final : public runtime::ConfiguredService {
       // Unless the old settings check the nodes of the cluster, nothing would keep strangers out.
       const bool knows_nodes = applied_.tls && applied_.tls->options().client_auth ==
                                                    net::ClientAuth::require_and_verify_client_cert;
-      http_.set_node_trust(HttpService::NodeTrust::none);
-      http_.set_auth(HttpAuth{.refuses_nodes = !knows_nodes});
+      refuses_nodes_ = !knows_nodes;
+      refuse_clients(Except::nothing);
     } else if (auto auth = auth_of(wanted)) {
       http_.set_auth(std::move(auth));
       if (!is_strict) http_.set_node_trust(HttpService::NodeTrust::none);
@@ -416,6 +419,7 @@ class HttpBlock final : public runtime::ConfiguredService {
   HttpService& http_;
   Logger logger_;
   HttpArguments applied_;
+  std::atomic<bool> refuses_nodes_ = false;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 import os
 import pathlib
 import re
+import signal
 import socket
 import ssl
 import subprocess
@@ -130,6 +131,11 @@ class Tls(Story):
         self.assertNotEqual(http(route, method="POST")[0], 401)
         more = f'client_ca_file = "{self.folder}/missing"\n    client_auth_type = "RequireAndVerifyClientCert"'
         self.assertEqual(alloy.reload(TLS.format(cert=server.cert, key=server.key, more=more))[0], 400)
+        self.assertEqual(http(route, method="POST")[0], 401)
+        waiting = 'client_ca_pem = local.file.ca.content\n    client_auth_type = "RequireAndVerifyClientCert"'
+        alloy.config_path.write_text(TLS.format(cert=server.cert, key=server.key, more=waiting) + 'local.file "ca" { filename = "/no/such/file" }')
+        alloy.child.send_signal(signal.SIGHUP)
+        eventually(lambda: "every client is refused" in alloy.log())
         self.assertEqual(http(route, method="POST")[0], 401)
 
     def test_a_reload_turns_it_off_and_on(self):
