@@ -108,7 +108,7 @@ Result<std::string> shut_emptied_server_block(runtime::ConfigSource& first,
   for (syntax::SourcePointer& file : first.files) {
     if (base_name_of(file) != former->second || !has_no_blocks(file)) continue;
     const std::string problem = file->name + " had the block http and has lost all its blocks";
-    constexpr const char* advice = "if that is meant, write \"http { }\" into it";
+    constexpr const char* advice = "if that is meant, write \"http { }\" into it and start again";
     if (stored.contains("tls")) return fail(fmt::format("{}; {}", problem, advice));
     file = syntax::make_source(file->name, std::string(shut_block));
     return fmt::format("{}, so the server refuses everybody; {}", problem, advice);
@@ -167,6 +167,8 @@ Task<> ConfigWatcher::run(Watching watching, StopToken stop) {
                       options_.clock, changed);
   while (co_await files.wait(stop) && goes_on()) {
     const Contents found = co_await read();
+    // Nobody has asked for this watching, so it must not load a file that opens the server.
+    if (watching != Watching::always && !found.configures_server) continue;
     if (found.hash == seen_.hash && found.files_without_blocks == seen_.files_without_blocks) {
       if (is_retry_due()) request_reload(found, "trying the refused configuration again");
       continue;

@@ -55,6 +55,11 @@ void hide_values_of_variables(const std::string& yaml, std::string_view converte
 
 }  // namespace
 
+bool may_refer_to_destinations(const SourceOptions& options) {
+  if (options.format == "static") return options.extra_args.contains("config.expand-env");
+  return options.format != "prometheus" && options.format != "promtail";
+}
+
 bool is_converted(const SourceOptions& options, const std::string& path) {
   std::error_code ignored;
   return options.format != "alloy" && !std::filesystem::is_directory(path, ignored);

@@ -13,6 +13,8 @@
 
 namespace alloy::app {
 
+// Tells whether the address or tenant of a destination can come from a reference in this format.
+bool may_refer_to_destinations(const SourceOptions& options);
 bool is_converted(const SourceOptions& options, const std::string& path);
 
 // Reads the path as --config.format and related flags say, but a directory always has files in our

@@ -115,7 +115,9 @@ runtime::ControllerOptions Program::controller_options() {
             TRY(runtime::ConfigSource source,
                 read_any_config(options_.source, path, warn, &converted_guards_));
             TRY(check_server_block(source, controller_->sources(), options_.storage_path));
-            if (has_loaded_) return source;
+            // Other formats have their own rules for files that are cut off.
+            if (has_loaded_ || options_.source.format != "alloy" || options_.source.read)
+              return source;
             TRY(const std::string shut, shut_emptied_server_block(source, options_.storage_path));
             if (!shut.empty()) logger_.warn(shut);
             return source;

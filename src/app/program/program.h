@@ -98,12 +98,13 @@ class Program {
   Executor& executor_ = *threads_;
   outgoing::SendingThreads sending_threads_{executor_};
   outgoing::GracePeriod grace_period_;
-  outgoing::StoredData stored_data_{{.path = options_.storage_path,
-                                     .is_synced = options_.storage_is_synced,
-                                     .sends_by_command = one_shot_run_ != nullptr,
-                                     .mask = masking_lines(references_),
-                                     .find_feeds = [this] { return find_feeds(); }},
-                                    real_clock()};
+  outgoing::StoredData stored_data_{
+      {.path = options_.storage_path,
+       .is_synced = options_.storage_is_synced,
+       .sends_by_command = one_shot_run_ != nullptr,
+       .mask = masking_lines(may_refer_to_destinations(options_.source) ? references_ : nullptr),
+       .find_feeds = [this] { return find_feeds(); }},
+      real_clock()};
   file_tail::FileTable file_table_{options_.storage_path, &stored_data_};
   ScrapeThread scrape_thread_{executor_};
   pyroscope::ProfilesThread profiles_thread_{executor_};
