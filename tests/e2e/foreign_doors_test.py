@@ -123,7 +123,8 @@ class Agent(DoorStory):
         door, start = self.faro()
         alloy = self.enter(Alloy(self.folder, start + "      api_key: a-key-that-is-much-longer\n", STATIC))
         self.assertEqual(alloy.reload(start + "      api_key: ${NOT_SET_ANYWHERE:-a-shorter-key}")[0], 200)
-        self.assertEqual(alloy.component("faro.receiver.integrations_a")["health"]["state"], "healthy")
+        self.assertNotIn("may have been cut off", alloy.log())
+        eventually(lambda: is_listening(door.port))
 
     def test_only_the_tls_settings_of_the_own_server_can_be_set(self):
         self.assertEqual([path for path in PATHS if path.startswith("http/") and not NOT_IN_THE_AGENT.search(path)],
