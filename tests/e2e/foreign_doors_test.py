@@ -1,10 +1,12 @@
 """Knocks at each guard of doors.txt that a file of Grafana Agent can set, and looks for the values of its variables."""
 import io
 import json
+import os
 import pathlib
 import re
 import subprocess
 import unittest
+import unittest.mock
 import urllib.request
 import zipfile
 
@@ -108,6 +110,14 @@ class Agent(DoorStory):
         self.doors = [door for door in self.doors if door.component in (*JOBS, "otelcol.receiver.otlp", "otelcol.receiver.zipkin")]
         self.assertEqual(len(re.findall(r'client_ca_file += sys.env\(""\)', self.convert(self.text(UNSET, 2)).stdout)), len(self.doors))
         self.assertIn('api_key', self.convert(f"integrations:\n app_agent_receiver_configs:\n - server: {UNSET}\n").stdout)
+
+    def test_a_variable_that_yaml_reads_as_nothing_is_empty(self):
+        _, start = self.faro()
+        for value in (" ", "\n", "null", "#Xk29fLq81", "&Xk29fLq81", "!Xk29fLq81"):
+            with self.subTest(value), unittest.mock.patch.dict(os.environ, KEY=value):
+                self.assertRegex(self.convert(start + "      api_key: ${KEY}\n").stdout, r'api_key += sys.env\(""\)')
+        with unittest.mock.patch.dict(os.environ, KEY="#Xk29fLq81"):
+            self.assertIn("#Xk29fLq81", self.convert(start + '      api_key: "${KEY}"\n').stdout)
 
     def test_an_empty_variable_for_the_item_of_faro_shuts_it(self):
         self.assertIn("api_key", self.convert(f"integrations:\n app_agent_receiver_configs:\n - {UNSET}\n").stdout)

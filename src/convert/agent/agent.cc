@@ -201,7 +201,7 @@ struct LostGuards {
       // A bare `grpc:` is usual, so a gap in its comment or beside it doesn't count.
       const bool is_protocol = path.size() > 2 && path[1] == "tls";
       if (!has_gap || (is_protocol && !has_variable_for(key, written))) continue;
-      if (path.size() == 1 ? trim(member.value.text).empty() : member.value.is_null())
+      if (member.value.is_null() || (path.size() == 1 && trim(member.value.text).empty()))
         put(member.value, path, member.line);
       else if (key == "api_key" && gaps.contains(member.value.line))
         lines_of_partial_keys.insert(member.line);

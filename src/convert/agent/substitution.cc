@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/text.h"
 #include "convert/otelcol/reference_index.h"
 #include "text/go_strings.h"
 
@@ -75,6 +76,15 @@ std::string replaced(std::string text, std::string_view form, const std::string&
   return text;
 }
 
+// Tells whether YAML reads no text from the value of a variable, which follows `before`. Without
+// quotes, a generated key may begin with the sign of a comment, an anchor or a tag.
+bool is_nothing(std::string_view value, std::string_view before) {
+  value = trim(value);
+  if (value.empty()) return true;
+  return before.ends_with(' ') && (std::string_view("#&!").contains(value.front()) ||
+                                   value == "~" || ascii::lower(value) == "null");
+}
+
 class Substitution {
  public:
   explicit Substitution(std::string_view text) : text_(text) {}
@@ -87,7 +97,7 @@ class Substitution {
       if (takes("${")) {
         const size_t begin = at_ - 2;
         TRY(const std::string value, variable());
-        if (value.empty() && gaps != nullptr) gaps->insert(line);
+        if (gaps != nullptr && is_nothing(value, out)) gaps->insert(line);
         if (!value.empty() && expanded != nullptr) note(begin, value, *expanded);
         out += value;
       } else {
