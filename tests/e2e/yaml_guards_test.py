@@ -89,6 +89,10 @@ class References(OtelStory):
         token.write_text("anoth")
         self.reload(text % "dev")
         self.assertEqual([self.accepts("anoth"), self.accepts("dev")], [False, True])
+        for content in ("another-token-that-is-long\n", "", "ano"):
+            token.write_text(content)
+            self.reload(text % "dev")
+        self.assertFalse(self.accepts("ano"))
 
     def test_the_first_letters_that_a_dead_writer_leaves_in_an_htpasswd_file_are_no_password(self):
         def accepts(login):

@@ -199,7 +199,8 @@ struct ServerReview {
     const std::string bytes = fmt::format("{:010}", credentials.size());
     const bool is_empty = trim(credentials).empty();
     if (!is_empty) guards[name] = bytes;
-    if (former == sources.former_guards.end() || bytes >= former->second) return;
+    if (former == sources.former_guards.end()) return;
+    const bool has_shrunk = bytes < former->second;
     if (is_empty) guards[name] = former->second;
     const auto refuse = [&](std::string_view file, const auto& is_cut) {
       HollowLines cut;
@@ -216,7 +217,9 @@ struct ServerReview {
       return true;
     };
     for (const ConfigText& text : sources.texts)
-      refuse(text.name, [&](std::string_view line) { return text.unended_line.ends_with(line); });
+      refuse(text.name, [&](std::string_view line) {
+        return has_shrunk && text.unended_line.ends_with(line);
+      });
     for (const auto& [reference, file] : sources.referenced_files) {
       const auto before =
           sources.former_guards.find(std::string(credential_bytes_prefix) + reference);
