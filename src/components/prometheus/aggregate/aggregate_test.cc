@@ -39,6 +39,8 @@ struct Fixture {
   void start(const std::string& rule = "", const std::string& more = "") {
     REQUIRE(update("match = `{pod!=\"\"}`\nwithout = [\"pod\"]\n" + rule, more).has_value());
     harness.start();
+    // Otherwise the start of the component's task would race with the first scrapes.
+    REQUIRE(harness.wait_until([this] { return harness.clock().sleepers() == 1; }));
   }
   void receive(const MetricBatch& batch) {
     CHECK(receiver_of(harness)->receive(batch).has_value());
