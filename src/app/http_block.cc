@@ -1,6 +1,4 @@
 // The `http` block: TLS and authentication of the program's HTTP server.
-#include <atomic>
-
 #include <fmt/format.h>
 
 #include "app/service_blocks.h"
@@ -287,6 +285,18 @@ std::optional<HttpAuth> auth_of(const HttpArguments& arguments) {
   return auth;
 }
 
+// Tells whether a block that can't be evaluated has a `client_auth_type` that may verify clients.
+bool may_demand_certificates(syntax::Body body) {
+  return std::ranges::any_of(body, [](const syntax::Statement* statement) {
+    if (const auto* block = syntax::as<syntax::BlockStatement>(*statement))
+      return may_demand_certificates(block->body);
+    const auto* attribute = syntax::as<syntax::AttributeStatement>(*statement);
+    if (attribute == nullptr || attribute->name.name != "client_auth_type") return false;
+    const auto* literal = syntax::as<syntax::LiteralExpression>(*attribute->value);
+    return literal == nullptr || literal->text.contains("RequireAndVerifyClientCert");
+  });
+}
+
 class HttpBlock final : public runtime::ConfiguredService {
  public:
   HttpBlock(HttpService& http, Logger logger) : http_(http), logger_(std::move(logger)) {}
@@ -326,7 +336,6 @@ class HttpBlock final : public runtime::ConfiguredService {
     for (const auto& warning : find_removed_guards(schema_of<HttpArguments>, &applied_, &arguments))
       logger_.warn(warning);
     applied_ = arguments;
-    refuses_nodes_ = false;
     const bool knows_nodes = arguments.tls && arguments.tls->options().client_auth ==
                                                   net::ClientAuth::require_and_verify_client_cert;
     using enum HttpService::NodeTrust;
@@ -340,13 +349,22 @@ class HttpBlock final : public runtime::ConfiguredService {
     co_return Result<>();
   }
 
-  void refuse_clients(Except except) override {
-    http_.set_node_trust(HttpService::NodeTrust::none);
+  void refuse_clients(Except except, syntax::Body failed) override {
+    distrust_nodes(may_demand_certificates(failed));
     if (except == Except::reloads) return http_.refuse_all_but_reloads();
-    http_.set_auth(HttpAuth{.refuses_nodes = refuses_nodes_});
+    http_.set_auth(HttpAuth());
   }
 
  private:
+  // Only certificates guard the routes of the cluster, so these are shut if the settings in force
+  // check none, and the failed ones would.
+  void distrust_nodes(bool wants_certificates) {
+    const bool knows_nodes = applied_.tls && applied_.tls->options().client_auth ==
+                                                 net::ClientAuth::require_and_verify_client_cert;
+    using enum HttpService::NodeTrust;
+    http_.set_node_trust(wants_certificates && !knows_nodes ? refused : none);
+  }
+
   // The server keeps its old TLS settings, but must refuse clients that the new block refuses.
   void shut_without_tls(const HttpArguments& wanted) {
     const HttpArguments only_tls{.tls = wanted.tls};
@@ -356,14 +374,11 @@ class HttpBlock final : public runtime::ConfiguredService {
                            policy == net::ClientAuth::refuse_all;
     if (is_strict && has_new_guard(schema_of<HttpArguments>, &applied_, &only_tls)) {
       logger_.warn("client certificates can't be checked, so every request is refused");
-      // Unless the old settings check the nodes of the cluster, nothing would keep strangers out.
-      const bool knows_nodes = applied_.tls && applied_.tls->options().client_auth ==
-                                                   net::ClientAuth::require_and_verify_client_cert;
-      refuses_nodes_ = !knows_nodes;
-      refuse_clients(Except::nothing);
+      distrust_nodes(true);
+      http_.set_auth(HttpAuth());
     } else if (auto auth = auth_of(wanted)) {
       http_.set_auth(std::move(auth));
-      if (!is_strict) http_.set_node_trust(HttpService::NodeTrust::none);
+      if (!is_strict) distrust_nodes(false);
     }
   }
 
@@ -419,7 +434,6 @@ class HttpBlock final : public runtime::ConfiguredService {
   HttpService& http_;
   Logger logger_;
   HttpArguments applied_;
-  std::atomic<bool> refuses_nodes_ = false;
 };
 
 }  // namespace

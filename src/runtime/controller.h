@@ -20,6 +20,7 @@
 #include "component/directory.h"
 #include "runtime/config_source.h"
 #include "runtime/reload/reload_effects.h"
+#include "syntax/ast.h"
 #include "syntax/diagnostics.h"
 #include "values/scope.h"
 
@@ -45,7 +46,7 @@ class ConfiguredService {
   virtual Task<Result<>> configure(std::shared_ptr<const void> arguments) = 0;
   // Refuses all clients until the next configure(). Only services with access guards need it.
   enum class Except : unsigned char { nothing, reloads };
-  virtual void refuse_clients(Except) {}
+  virtual void refuse_clients(Except, syntax::Body /*failed*/) {}
 };
 
 class ModuleLock;

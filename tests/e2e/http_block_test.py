@@ -127,16 +127,23 @@ class Tls(Story):
     def test_the_routes_of_the_cluster_are_shut_while_a_new_authority_is_missing(self):
         server = Certificate(self.folder)
         alloy = self.enter(Alloy(self.folder, "", ["--cluster.enabled", "--cluster.advertise-address=127.0.0.1"]))
-        route = alloy.url("/api/v1/ckit/transport/message")
-        self.assertNotEqual(http(route, method="POST")[0], 401)
-        more = f'client_ca_file = "{self.folder}/missing"\n    client_auth_type = "RequireAndVerifyClientCert"'
-        self.assertEqual(alloy.reload(TLS.format(cert=server.cert, key=server.key, more=more))[0], 400)
-        self.assertEqual(http(route, method="POST")[0], 401)
-        waiting = 'client_ca_pem = local.file.ca.content\n    client_auth_type = "RequireAndVerifyClientCert"'
-        alloy.config_path.write_text(TLS.format(cert=server.cert, key=server.key, more=waiting) + 'local.file "ca" { filename = "/no/such/file" }')
-        alloy.child.send_signal(signal.SIGHUP)
-        eventually(lambda: "every client is refused" in alloy.log())
-        self.assertEqual(http(route, method="POST")[0], 401)
+        strict, absent = '\nclient_auth_type = "RequireAndVerifyClientCert"', 'local.file "f" { filename = "/no/such/file" }\n'
+
+        def with_tls(more):
+            return TLS.format(cert=server.cert, key=server.key, more=more)
+
+        def load(text, status):
+            alloy.config_path.write_text(text)
+            alloy.child.send_signal(signal.SIGHUP)
+            eventually(lambda: http(alloy.url("/metrics"))[0] == status, what="the reload")
+            return http(alloy.url("/api/v1/ckit/transport/message"), method="POST")[0] != 401
+
+        for text in (with_tls('client_ca_file = "/no/such/file"' + strict), absent + with_tls("client_ca_pem = local.file.f.content" + strict),
+                     with_tls(f'client_ca_file = "{server.cert}"\nclient_auth_type = sys.env("NOT_SET_ANYWHERE")')):
+            with self.subTest(text):
+                self.assertFalse(load(text, 401))
+                self.assertTrue(load("", 200))
+        self.assertTrue(load(absent + 'http {\nauth {\nbasic {\nusername = "me"\npassword = local.file.f.content\n}\n}\n}\n', 401))
 
     def test_a_reload_turns_it_off_and_on(self):
         server = Certificate(self.folder)

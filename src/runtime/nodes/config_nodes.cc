@@ -168,7 +168,7 @@ Task<std::string> ServiceNode::shut_for_new_guards(BlockContext context) {
   logger_.warn(warning);
   // After a mistake in the block, the route for reloading has to stay open, as in Grafana Alloy.
   using enum ConfiguredService::Except;
-  service_.refuse_clients(is_waiting ? nothing : reloads);
+  service_.refuse_clients(is_waiting ? nothing : reloads, context.block->body);
   const MutexLock lock(mutex_);
   arguments_.reset();
   co_return warning;

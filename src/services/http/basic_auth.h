@@ -20,7 +20,6 @@ struct HttpAuth {
   // The paths that need credentials: those that begin with one of `paths`, or all others.
   std::vector<std::string> paths;
   bool authenticate_matching_paths = false;
-  bool refuses_nodes = false;  // Otherwise the routes of the cluster need no credentials.
 
   // Tells whether the request is allowed. `counterpart` is Grafana Alloy's path for the same thing:
   // a list of guarded paths that was written for that program covers our routes too.

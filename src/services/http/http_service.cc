@@ -398,11 +398,11 @@ Task<ServerResponse> HttpService::answer(ServerRequest request) const {
   const bool was_shut = is_shut();  // Read before `auth`, as set_auth() clears the flag last.
   const auto auth = state_->current_auth();
   // The other nodes are not the user's clients, and have no credentials to send.
-  const bool is_cluster =
-      request.path.starts_with(cluster::transport_path) && !(auth && auth->refuses_nodes);
+  const bool is_cluster = request.path.starts_with(cluster::transport_path);
   const std::string base = ui_base(state_->options.ui_path_prefix);
-  if (!is_cluster &&
-      (was_shut || (auth && !auth->allows(request, counterpart_of(request.path, base))))) {
+  if (is_cluster
+          ? state_->node_trust == NodeTrust::refused
+          : was_shut || (auth && !auth->allows(request, counterpart_of(request.path, base)))) {
     state_->options.logger.info("failed to authenticate request", {{"path", request.path}});
     ServerResponse refused{.status = 401};
     refused.headers.set("WWW-Authenticate", "Basic realm=\"Restricted\"");

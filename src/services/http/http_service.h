@@ -84,7 +84,7 @@ class HttpService final : public ComponentHttp {
   // Tells whether other nodes may see what the pages show. They may not if a stranger could get
   // around `auth` by joining the cluster.
   bool trusts_nodes() const;
-  enum class NodeTrust : unsigned char { none, as_clients };
+  enum class NodeTrust : unsigned char { refused, none, as_clients };
   void set_node_trust(NodeTrust trust);
 
   // Makes the components available to requests. They must outlive the service's last request.
