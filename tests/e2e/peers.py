@@ -36,6 +36,8 @@ def free_port():
     It is below 32768, where the system's ports for outgoing connections begin."""
     while True:
         port = random.randrange(20000, 32768)
+        if port == 24224:  # The manual's example for Fluent listens there.
+            continue
         name = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         try:
             name.bind(f"\0alloy-e2e-port-{port}")
