@@ -558,7 +558,7 @@ class ChangingHands(Story):
         own = Certificate(self.folder)
         for guard, path in [(PASSWORD, "/api/v1/events"),
                             (f'http {{\ntls {{\ncert_file = "{own.cert}"\nkey_file = "{own.key}"\n}}\n}}', "/-/ready")]:
-            with self.subTest(path), Alloy(self.folder, "") as alloy:
+            with self.subTest(path), Alloy(self.folder, "", storage=path.rsplit("/")[-1]) as alloy:
                 client = self.connect(alloy.port, f"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")
                 self.assertIn(b" 200 ", client.recv(20))
                 self.assertEqual(alloy.reload(guard)[0], 200)
