@@ -15,4 +15,13 @@ inline bool is_late_module(std::string_view name) {
   return name == "remotecfg" || name.starts_with("foreach_");
 }
 
+// Tells whether two folders are in items of one foreach. While one of these items runs, the
+// collection has come, so the other isn't merely late.
+inline bool are_in_one_foreach(std::string_view folder, std::string_view other) {
+  constexpr std::string_view item_mark = "/foreach_";
+  const size_t item = folder.find(item_mark, folder.find("foreach."));
+  return item != std::string_view::npos &&
+         other.starts_with(folder.substr(0, item + item_mark.size()));
+}
+
 }  // namespace alloy

@@ -1,7 +1,6 @@
 #include "components/shared/outgoing/storage/other_customers.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "base/contains.h"
 #include "components/shared/outgoing/storage/sample_route.h"
@@ -48,10 +47,10 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
       next.account.empty() && next.secret != destination_of_reader(former).secret;
   bool is_found = context.stored->has_former_owner(place, heir);
   std::vector<std::string> relatives = context.stored->relatives_of(place.component);
-  // A foreach item that isn't running may only be late, and may still own its address.
-  if (is_new_token)
-    std::ranges::move(context.stored->relatives_across_items(place.component),
-                      std::back_inserter(relatives));
+  // An item of another foreach that isn't running may only be late, and may still own its address.
+  for (std::string& relative : context.stored->relatives_across_items(place.component))
+    if (is_new_token || are_in_one_foreach(relative, place.component))
+      relatives.push_back(std::move(relative));
   for (std::string& relative : relatives) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
     // A backend may legitimately move to an address that a component stopped using earlier.

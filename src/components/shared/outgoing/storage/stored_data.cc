@@ -191,7 +191,10 @@ void StoredData::note_logins_of_removed_writers() {
     if (claim->logins_.empty() || !families.insert(family_of(place.component) + place.inner).second)
       continue;
     lock.unlock();
-    for (std::string& relative : relatives_of(place.component))
+    std::vector<std::string> relatives = relatives_of(place.component);
+    for (std::string& relative : relatives_across_items(place.component))
+      if (are_in_one_foreach(relative, place.component)) relatives.push_back(std::move(relative));
+    for (const std::string& relative : relatives)
       if (was_in_last_run(relative)) folders.insert(QueuePlace{relative, place.inner}.own());
   }
   const MutexLock lock(mutex_);
