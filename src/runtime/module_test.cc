@@ -339,6 +339,22 @@ TEST_CASE("what is declared in the template of a foreach can use its item and wh
   CHECK(exported(program, "foreach.each/foreach_1_1/sum.s/test.value.x") == "11");
 }
 
+TEST_CASE("a block of a template uses components of one namespace inside and outside") {
+  Program program(Stability::experimental);
+  REQUIRE(program.load(R"(
+      test.value "outer" { value = 10 }
+      test.value "inner" { value = 100 }
+      foreach "each" {
+        collection = [1]
+        var = "item"
+        template {
+          test.value "inner" { value = item }
+          test.value "x" { value = test.value.inner.value + test.value.outer.value }
+        }
+      })") == "");
+  CHECK(exported(program, "foreach.each/foreach_1_1/test.value.x") == "11");
+}
+
 TEST_CASE("10,000 components load, and a change reaches all that depend on it, and nothing else") {
   Program program;
   const auto config = [](int value) {

@@ -5,7 +5,6 @@
 
 #include <fmt/ranges.h>
 
-#include "runtime/graph/blocks.h"
 #include "text/evaluation_budget.h"
 
 namespace alloy::runtime {
@@ -82,8 +81,8 @@ Scope::Found NodeScope::resolve(Path path) const {
     if (is_unusable(*match.node, match.size < path.size() ? path[match.size] : ""))
       return lacking(path);
     if (auto value = match.node->value()) return {*std::move(value), match.size};
-  } else if (path.front() == locals_name && outer_ != nullptr && outer_->knows(path)) {
-    // The local values of a template don't hide those around it that have other names.
+  } else if (outer_ != nullptr && outer_->node_at(path) != nullptr) {
+    // The components and local values of a template don't hide those around it with other names.
   } else if (Value value = siblings(path.front()); !value.is_null()) {
     // A component's namespace hides anything else of that name, such as functions.
     return {std::move(value), 1};
