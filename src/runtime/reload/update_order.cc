@@ -404,8 +404,10 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
     const uint32_t at = nodes.back();
     nodes.pop_back();
     const Node& node = *structure.members[at].node;
-    if (is_listener(node)) ++servers;
-    if (is_listener(node) || may_take_telemetry(node)) ++to_order;
+    const bool serves = has_node(node, is_listener);
+    if (serves && kind_of(node.name()) == BlockKind::foreach) return true;
+    if (serves) ++servers;
+    if (serves || may_take_telemetry(node)) ++to_order;
     if (may_take_telemetry(node)) {
       takers.push_back(at);
       continue;

@@ -45,7 +45,7 @@ struct UpdateOrder {
 UpdateOrder order_updates(const Structure* previous, const Structure& next,
                           const std::vector<uint32_t>& outdated = {});
 // Tells whether new values for these nodes reach a server, and also another server or a component
-// that takes telemetry. A server in a module only counts together with its own outputs.
+// that takes telemetry. A foreach with servers is enough, since its items may swap their ports.
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes);
 // Returns the nodes that depend on any node in `open`, directly or indirectly.
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open);
