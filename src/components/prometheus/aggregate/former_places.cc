@@ -155,12 +155,17 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
   const Place place = find(series);
   const Place former = former_place(series);
   const bool is_result = facts.is_aggregated && !place.is_matched;
-  if (!is_result &&
-      (facts.reports.empty() || facts.reports.front().timestamp_ms != sample.timestamp_ms))
+  if (former.generation != series.generation() || former.is_passed == place.is_passed) return never;
+  // Once the result has been told the time, the raw series must keep to it: after a further reload,
+  // and if the target's own timestamp has only happened to be that of a scrape.
+  const auto begun = switches_.find(series.slot());
+  const bool has_begun = begun != switches_.end() && !begun->second.only_awaits_marker;
+  if (has_begun && !former.is_matched && former.input != 0 && former.input == place.input)
+    return begun->second.time_ms;
+  if (!is_result && (facts.reports.empty() ||
+                     (!has_begun && facts.reports.front().timestamp_ms != sample.timestamp_ms)))
     return never;
-  if (former.generation != series.generation() || former.is_passed == place.is_passed ||
-      former.input == place.input || (former.input != 0 && !former.is_matched))
-    return never;
+  if (former.input == place.input || (former.input != 0 && !former.is_matched)) return never;
   const InputNumber input = former.is_passed ? place.input : former.input;
   if (input == 0 || table_.input(input).slot != series.slot()) return never;
   const Group& group = table_.group_of(input);
@@ -186,12 +191,15 @@ int64_t Aggregator::time_of_switch(const Sample& sample) {
 // So the next sample is in order, whichever way it is sent.
 Aggregator::PassTime Aggregator::pass_at_switch(Sample sample, int64_t switch_ms, Passed& passed) {
   Place& former = former_places_[sample.series->slot()];
-  const int64_t step_ms = current_batch_facts().scrape_interval / 1ms;
-  const bool is_last = is_last_before(switch_ms, sample.timestamp_ms, step_ms);
+  const BatchFacts& facts = current_batch_facts();
+  const int64_t step_ms = facts.scrape_interval / 1ms;
+  const int64_t scrape_ms = facts.reports.empty() ? never : facts.reports.front().timestamp_ms;
+  const bool is_last = is_last_before(switch_ms, std::max(sample.timestamp_ms, scrape_ms), step_ms);
   const bool is_marker = is_stale_marker(sample.value);
   const bool passes = former.is_passed ? !is_last || (is_marker && sample.timestamp_ms < switch_ms)
                                        : is_last && !is_marker;
-  if (former.input != 0 && table_.input(former.input).slot == sample.series->slot())
+  if (former.is_matched && former.input != 0 &&
+      table_.input(former.input).slot == sample.series->slot())
     count_or_keep(former.input,
                   {.time_ms = switch_ms,
                    .value = stale_marker(),
@@ -202,9 +210,11 @@ Aggregator::PassTime Aggregator::pass_at_switch(Sample sample, int64_t switch_ms
     sample.timestamp_ms = switch_ms;
   if (!passes && former.is_passed)
     passed.samples.push_back({sample.series, switch_ms, stale_marker()});
-  if (!is_last && former.is_passed)
-    switches_[sample.series->slot()] = {store_.share(*sample.series), switch_ms,
-                                        switch_ms + step_ms};
+  // The marker for an earlier raw time stays due, in case the rule returns before this switch.
+  if (Switch& own = switches_[sample.series->slot()]; former.is_passed || !own.only_awaits_marker) {
+    own = {store_.share(*sample.series), switch_ms, switch_ms + step_ms};
+    if (is_last) switches_.erase(sample.series->slot());
+  }
   if (is_last) former = {};
   return passes ? PassTime(sample.timestamp_ms) : PassTime();
 }
@@ -299,7 +309,9 @@ void Aggregator::end_missed_switches(Closings::Occasion occasion) {
     mutex_.assume_held();
     auto& [series, switch_ms, due_ms, only_awaits_marker, step_ms] = entry.second;
     const bool passes = former_place(*series).is_passed;
-    if (only_awaits_marker ? is_stop : !passes) return true;
+    if (only_awaits_marker && is_stop) return true;
+    if (!only_awaits_marker && !passes)
+      return !former_place(*series).is_matched || now_ms_ >= due_ms;
     if (!is_stop && now_ms_ < due_ms) return false;
     // If the series no longer comes here, a member with other rules may be continuing it.
     const Place place = find(*series);

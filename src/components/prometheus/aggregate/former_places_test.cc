@@ -136,6 +136,50 @@ TEST_CASE("a query for the present has each gauge once while a reload removes th
   }
 }
 
+TEST_CASE("a gauge keeps to its switch between raw and aggregated, once that has begun") {
+  // A target's own timestamp may happen to be that of a scrape, and differ at the next one.
+  for (const std::string_view event : {"own timestamps", "further reload"}) {
+    for (const bool goes_raw : {false, true}) {
+      for (int delay = 15; delay < 105; delay += 7) {
+        INFO(event, " ", goes_raw, " ", delay);
+        Targets targets{.interval_s = 15, .scraped_ms = std::map<int64_t, int64_t>()};
+        Bench& bench = targets.bench;
+        bench.selector = goes_raw ? "g" : "none";
+        bench.configure();
+        targets.scrape_for(275);
+        bench.selector = goes_raw ? "none" : "g";
+        bench.configure();
+        const int64_t changed_ms = bench.now_ms();
+        targets.scrape_for(delay);
+        if (event == "own timestamps") targets.lag_ms = -1;
+        if (event == "further reload") bench.configure(true);
+        targets.scrape_for(200);
+        int64_t time_ms = changed_ms;
+        while (time_ms < bench.now_ms() && targets.gauges_at(time_ms) == 100) time_ms += 1000;
+        CHECK_MESSAGE(targets.gauges_at(time_ms) == 100, (time_ms - changed_ms));
+      }
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(Targets, "a gauge whose rule returns just as it has gone raw gets its marker") {
+  count = 1;
+  interval_s = 15;
+  scrape_for(275);
+  const std::string selector = std::exchange(bench.selector, "none");
+  bench.configure();
+  const int64_t switch_ms = Timing().switch_after(bench.now_ms() + 15'001, 15'000);
+  scrape_for(static_cast<int>((switch_ms - bench.now_ms()) / 1000));
+  scrape(0);
+  REQUIRE(bench.backend->histories.contains("g,pod=0"));
+  bench.selector = selector;
+  bench.configure();
+  bench.pass(1);
+  scrape_for(200);
+  for (int64_t time_ms = switch_ms; time_ms < bench.now_ms(); time_ms += 1000)
+    REQUIRE(gauges_at(time_ms) == 5);
+}
+
 TEST_CASE("a query for the present has each gauge once while their rule shrinks node by node") {
   const auto all = [](uint64_t) { return true; };
   for (int round = 0; round < 16; ++round) {
