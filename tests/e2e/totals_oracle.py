@@ -17,7 +17,8 @@ Each query must get one of these verdicts at each step, whatever has happened to
 - `not handed over`: a process was replaced by one that has neither its disk nor a cluster. Rates may lack the time
   between the two, and nothing else.
 
-Each point of a gauge must be the sum of its pods. One that begins, ends or fails at that time may count or not.
+Each point of a gauge must be the sum of its pods. One that begins, ends or fails at that time may count or not. A change of
+the rule moves a gauge up to SWITCH_DELAY later than its counter, and it must then be either raw or in the result.
 """
 import bisect
 import collections
@@ -31,6 +32,7 @@ from write_requests import write
 
 RANGE = 4
 MAX_DELAY = 10
+SWITCH_DELAY = 2.25  # A scrape interval, the notice, and the rest of an interval.
 TOLERANCE = 0.01
 STOP_TOLERANCE = 0.1
 
@@ -67,7 +69,8 @@ class History:
         markers = [ms / 1000 for ms, value in series["req_total", None] if value != value]
         self.end = max(times + markers) if pod.has_ended and markers else math.inf
         self.unsure = [(times[0], times[0]), (times[-1], self.end), *zip(markers, markers)]
-        self.unsure += [(begin, end) for begin, end in steps if end - begin > 0.9 or (begin in passed) != (end in passed)]
+        self.unsure += [(begin, end) for begin, end in steps if end - begin > 0.9]
+        self.switches = [(begin, end) for begin, end in steps if (begin in passed) != (end in passed)]
         upsets = [span for _, span in trial.upsets]
         self.late = []
         for begin, end in pod.arrivals or steps:
@@ -75,6 +78,7 @@ class History:
                 self.late.append((begin, end + 4 * (end - begin + 1)))
         self.unsure += trial.seams
         if trial.is_cluster:
+            self.unsure += self.switches  # The target may have moved to a member without the rule.
             starts = [times[0], *(end for begin, end in steps if begin in passed and end not in passed)]
             self.late += [(start, start + MAX_DELAY) for start in starts]
 
@@ -96,9 +100,16 @@ class History:
 
     def shares(self, first, last):
         """Returns whether it counts in this time, or both 0 and 1."""
-        if touches(self.unsure + self.late, first, last):
+        if touches(self.unsure + self.late + self.switches, first, last):
             return [0, 1]
         return [self.times[0] < last < self.end and self.times[bisect.bisect(self.times, last) - 1] not in self.passed]
+
+    def gauge_shares(self, step, raw_time):
+        """`raw_time` is that of the raw sample which a query sees at this step, or 0."""
+        is_switching = any(begin - 1 <= step <= end + SWITCH_DELAY for begin, end in self.switches)
+        if is_switching and step < self.end and not touches(self.unsure + self.late, step, step):
+            return [raw_time <= step - 1]
+        return self.shares(step, step)
 
 
 class Oracle:
@@ -110,6 +121,7 @@ class Oracle:
             self.jobs[history.pod.job].append(history)
         self.verdicts = collections.Counter()
         self.faults = []
+        self.raw_gauges = self.ask('label_replace(timestamp(load{pod!=""}), "job", "$1", "pod", "(.*)")')
 
     def ask(self, query):
         """Returns {(job, step): value}."""
@@ -139,11 +151,13 @@ class Oracle:
 
     def check_replaced(self, before):
         """A query must not see a pod both raw and in the result. A node that stops ends no series, hence `before`."""
-        seen = self.ask('label_replace(load{pod!=""}, "job", "$1", "pod", "(.*)")')
         for job, step in itertools.product(self.jobs, self.steps):
             for one in self.jobs[job]:
-                if step < before and (one.pod.name, step) in seen and one.shares(step, step) == [True]:
+                if step < before and (one.pod.name, step) in self.raw_gauges and self.gauge_shares(one, step) == [True]:
                     self.fail(job, step, f"{one.pod.name} counts twice")
+
+    def gauge_shares(self, one, step):
+        return one.gauge_shares(step, self.raw_gauges.get((one.pod.name, step), 0))
 
     def check_points(self, series):
         """Yields the series that the result should be, unless it is a gauge."""
@@ -159,7 +173,7 @@ class Oracle:
                     self.fail(job, step, f"{key} has no point")
             elif key[0] == "load":
                 sums = {sum(share * one.pod.rate for share, one in zip(shares, pods))
-                        for shares in itertools.product(*(pod.shares(step, step) for pod in pods))}
+                        for shares in itertools.product(*(self.gauge_shares(pod, step) for pod in pods))}
                 if float(points[step]) not in sums:
                     self.fail(job, step, f"load is {points[step]}, not in {sums}")
         if key[0] != "load":
