@@ -459,6 +459,15 @@ class StandingMemory(Story):
         self.assertGreater(alloy.metric_sum("alloy_prometheus_aggregate_results"), 1000)
         self.check_peak(alloy)
 
+    def test_results_with_long_labels_are_refused_in_time(self):
+        # All results would take 1 GB when they are saved.
+        target = self.enter(Page("".join(f'm{{a="{i}",pod="p"}} 1\n' for i in range(10_000)), "text/plain"))
+        config = re.sub(r"by +=.*\n.*", 'without = ["pod"]', QUANTILES % target.address)
+        alloy = self.start(config.replace("{__address__", f'{{note = "{"x" * 100_000}", __address__'))
+        eventually(lambda: "new series are dropped" in alloy.log(), 60, "series to be dropped")
+        self.assertGreater(alloy.metric_sum("alloy_prometheus_aggregate_results"), 100)
+        self.check_peak(alloy)
+
     def test_a_page_that_is_full_can_be_served(self):
         port = free_port()
         alloy = self.start(f'prometheus.exporter.statsd "s" {{\nlisten_tcp = "127.0.0.1:{port}"\nlisten_udp = ""\n}}\n')

@@ -3,11 +3,11 @@
 
 namespace alloy::prometheus::aggregate {
 
-// Capacity is checked once per batch, so that a histogram is never only partly admitted.
+// Capacity is checked before a batch, so that a histogram is never only partly admitted.
 void Aggregator::begin_batch() {
   now_ms_ = to_unix_milliseconds(clock_.wall());
   has_room_ = room() > 0;
-  if (has_room_) closable_output_bytes_ = table_.output_bytes();
+  if (has_room_) closable_bytes_ = result_bytes();
 }
 
 size_t Aggregator::room() {
@@ -41,17 +41,43 @@ bool Aggregator::admits_input(uint64_t gathering_id) {
          table_.inputs_count() < inputs_max_ + surplus_inputs_max;
 }
 
-// Each output is a series, so one batch or a new rule can multiply the memory of the results.
-// Between the parts of a histogram, memory is checked less often.
-bool Aggregator::admits_outputs(const Rule& rule) {
-  if (memory_ == nullptr || memory_->limit() == 0 || rule.outputs.size() <= 1) return true;
+// Long labels or many outputs multiply the memory of a result, so one batch or a new rule can bring
+// more than fits. Memory is checked whenever the results have grown by a step.
+bool Aggregator::admits_result(const Rule& rule, uint64_t gathering_id) {
+  constexpr size_t step_bytes = 2 << 20;
+  if (!is_memory_limited() || result_bytes() < closable_bytes_ + step_bytes) return true;
   const Group* const group = table_.find_group(result_.labels());
-  if (group != nullptr && group->outputs.size() >= rule.outputs.size()) return true;
-  const size_t step_bytes = is_histogram_part(labels_) ? 8 << 20 : 2 << 20;
-  if (table_.output_bytes() < closable_output_bytes_ + step_bytes) return true;
-  if (!can_close()) return false;
-  closable_output_bytes_ = table_.output_bytes();
-  return true;
+  if (group != nullptr && std::max(group->outputs.size(), size_t{1}) >= rule.outputs.size())
+    return true;
+  // A histogram that has been begun may go a little further, so that it stays whole.
+  const bool is_begun =
+      histogram_hash(result_.labels()) == admitted_key_ || table_.gathering().knows(gathering_id);
+  if (is_begun &&
+      result_bytes() < closable_bytes_ + std::max<size_t>(4 * step_bytes, memory_->limit() / 16))
+    return true;
+  // The rest of the estimate is generous, and would cut a single large target that fits.
+  if (can_close(rule.outputs.size() > 1 ? 0 : closing_bytes() - result_bytes())) {
+    closable_bytes_ = result_bytes();
+    return true;
+  }
+  has_room_ = false;
+  return false;
+}
+
+// Each sample for another node repeats the labels of its result, and is copied into a message.
+bool Aggregator::admits_sample_for_others() {
+  return !is_memory_limited() || for_others_.size() < memory_->limit() / 8 ||
+         2 * for_others_.size() < memory_->room();
+}
+
+// Only among the samples do the parts of a histogram follow each other. If exemplars or start times
+// brought the new series, a lack of memory would leave many histograms in pieces.
+void Aggregator::admit_in_order(const MetricBatch& batch, const Scrape& scrape) {
+  if (!has_room_ || !is_memory_limited() ||
+      (batch.exemplars.empty() && batch.created.empty() && batch.metadata.empty() &&
+       scrape.added.empty()))
+    return;
+  for (const Sample& sample : batch.samples) find(*sample.series);
 }
 
 }  // namespace alloy::prometheus::aggregate

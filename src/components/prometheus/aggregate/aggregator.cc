@@ -102,6 +102,7 @@ Result<> Aggregator::take(const MetricBatch& batch) {
   {
     const MutexLock lock(mutex_);
     begin_batch();
+    admit_in_order(batch, scrape);
     sort_out_descriptions(batch, passed);
     count_known_starts(batch);
     count_new_counters(batch, scrape);
@@ -310,11 +311,13 @@ Aggregator::Place Aggregator::look_up(const Series& series) {
   const uint64_t gathering_id = current_batch_facts().may_be_partial && is_histogram_part(labels_)
                                     ? 2 * histogram_hash(labels_) + histogram_hash(result_.labels())
                                     : 0;
-  if ((input == IdTable::none && !admits_input(gathering_id)) || !admits_outputs(*rule))
+  if ((input == IdTable::none && !admits_input(gathering_id)) ||
+      !admits_result(*rule, gathering_id))
     return place;
   const GroupNumber number = input == IdTable::none ? table_.find_or_add_group(result_.labels())
                                                     : table_.input(input).group;
   Group& group = table_.groups()[number];
+  admitted_key_ = group.head.owner_key;
   if (!table_.match_rule(group, rule)) {
     rules_problem_ = fmt::format(
         "two rules with different outputs or types have the result {}, so the series of {} pass "
@@ -391,6 +394,7 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
                                   Replica replica) {
   Group& group = table_.group_of(input);
   if (group.is_here) return count_here(input, sample, histogram, replica);
+  if (!admits_sample_for_others()) return Counted::refused;
   if (histogram != nullptr) group.take_form_of(*histogram);
   group.step_ms = std::max(group.step_ms, uint32_t{sample.step_ms});
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);

@@ -154,8 +154,8 @@ class Aggregator final : public outgoing::SamplesRelay {
     std::vector<SeriesMetadata> metadata;
     std::vector<SeriesRef> described;  // Keeps the result series in this batch alive.
   };
-  // A gauge that is sent unaggregated until `time_ms`. Its last scrape before that is overdue at
-  // `due_ms`.
+  // A gauge that is sent unaggregated until `time_ms`, or from then on. Its last scrape before that
+  // is overdue at `due_ms`.
   struct Switch {
     SeriesRef series;
     int64_t time_ms = 0;
@@ -265,13 +265,20 @@ class Aggregator final : public outgoing::SamplesRelay {
   // free. Each result's labels are copied into the state, a writer's record and its request.
   size_t closing_bytes() const REQUIRES(mutex_) {
     return table_.inputs_count() * closing_bytes_per_input + table_.groups_count() * 640 +
-           table_.label_bytes() * 3 + table_.output_bytes() + table_.bucket_bytes();
+           result_bytes() + table_.bucket_bytes();
   }
+  // Returns the part of that memory which depends on the results' labels and outputs.
+  size_t result_bytes() const REQUIRES(mutex_) {
+    return table_.label_bytes() * 3 + table_.output_bytes();
+  }
+  bool is_memory_limited() const { return memory_ != nullptr && memory_->limit() != 0; }
   void note_size() REQUIRES(mutex_);
   bool can_close(size_t freed_bytes = 0) REQUIRES(mutex_) {
     return memory_->room() > closing_bytes() - std::min(closing_bytes(), freed_bytes);
   }
-  bool admits_outputs(const Rule& rule) REQUIRES(mutex_);
+  void admit_in_order(const MetricBatch& batch, const Scrape& scrape) REQUIRES(mutex_);
+  bool admits_result(const Rule& rule, uint64_t gathering_id) REQUIRES(mutex_);
+  bool admits_sample_for_others() REQUIRES(mutex_);
   bool admits_buckets(InputNumber input, const Buckets& histogram) REQUIRES(mutex_);
   bool admits_input(uint64_t gathering_id = 0) REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
@@ -381,8 +388,9 @@ class Aggregator final : public outgoing::SamplesRelay {
   int64_t viewed_ms_ GUARDED_BY(mutex_) = 0;
   bool has_ended_inputs_ GUARDED_BY(mutex_) = false;
   bool has_room_ GUARDED_BY(mutex_) = true;
-  // The size of the output when there was last enough memory to close the intervals.
-  size_t closable_output_bytes_ GUARDED_BY(mutex_) = 0;
+  // What result_bytes() was when there was last enough memory to close the intervals.
+  size_t closable_bytes_ GUARDED_BY(mutex_) = 0;
+  uint64_t admitted_key_ GUARDED_BY(mutex_) = 0;  // The owner key of the last admitted series.
   bool has_refused_ GUARDED_BY(mutex_) = false;
   bool had_refused_ GUARDED_BY(mutex_) = false;  // The same, between the last two closings.
   bool has_shared_sources_ GUARDED_BY(mutex_) = false;

@@ -82,6 +82,10 @@ class Bench : private ComponentHost {
 
   int64_t now_ms() const { return to_unix_milliseconds(clock.wall()); }
   Arguments& arguments() { return arguments_; }
+  void limit_memory(MemoryBudget& memory) {
+    services_.add<MemoryBudget>(memory);
+    start();
+  }
   void configure(bool has_other_rule = false) {
     std::vector<RulePointer> rules;
     for (const std::string& match : {std::string("unused"), selector}) {
