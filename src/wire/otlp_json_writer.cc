@@ -6,6 +6,7 @@
 #include "base/protobuf.h"
 #include "base/text.h"
 #include "signals/otlp/messages.h"
+#include "signals/otlp/used_fields.h"
 #include "text/base64.h"
 #include "wire/otlp_json.h"
 
@@ -14,7 +15,49 @@ namespace {
 
 using namespace otlp;
 
-void append_real(double value, std::string& out) {
+// The size is a multiple of three, so that base64 has no padding between two pieces.
+constexpr size_t json_piece_bytes = 48 << 10;
+
+// Appends to a text. If there is a function that takes pieces, it gets each full one.
+struct JsonOutput {
+  std::string& text;
+  const TakePiece* take;
+
+  // A piece is passed on before more is added, so the text always has the last character.
+  char back() const { return text.back(); }
+  void operator+=(char character) { text += character; }
+  void operator+=(std::string_view more) {
+    pass_on_if_full();
+    text += more;
+  }
+  void pass_on_if_full() {
+    if (take == nullptr || text.size() < json_piece_bytes) return;
+    (*take)(text);
+    text.clear();
+  }
+
+  void add_quoted(std::string_view value) {
+    pass_on_if_full();
+    if (value.size() <= json_piece_bytes) return append_json_string(text, value);
+    text += '"';
+    for (std::string quoted; !value.empty(); quoted.clear()) {
+      // A character has at most three continuation bytes, and isn't cut.
+      size_t size = std::min(value.size(), json_piece_bytes);
+      while (size < std::min(value.size(), json_piece_bytes + 3) && (value[size] & 0xc0) == 0x80)
+        ++size;
+      append_json_string(quoted, value.substr(0, size));
+      *this += std::string_view(quoted).substr(1, quoted.size() - 2);
+      value.remove_prefix(size);
+    }
+    text += '"';
+  }
+  void add_base64(std::string_view bytes) {
+    for (size_t at = 0; at < bytes.size(); at += json_piece_bytes)
+      *this += encode_base64(bytes.substr(at, json_piece_bytes), Base64Alphabet::standard);
+  }
+};
+
+void append_real(double value, JsonOutput& out) {
   if (std::isnan(value)) {
     out += "\"NaN\"";
   } else if (std::isinf(value)) {
@@ -24,16 +67,16 @@ void append_real(double value, std::string& out) {
   }
 }
 
-void append_attributes(const Attributes& attributes, std::string& out);
+void append_attributes(const Attributes& attributes, JsonOutput& out);
 
-void append_any_value(const AnyValue& value, std::string& out) {
+void append_any_value(const AnyValue& value, JsonOutput& out) {
   switch (value.kind()) {
     case AnyKind::none:
       out += "{}";
       return;
     case AnyKind::text:
       out += "{\"stringValue\":";
-      append_json_string(out, value.as_text());
+      out.add_quoted(value.as_text());
       break;
     case AnyKind::boolean:
       out += value.as_boolean() ? "{\"boolValue\":true" : "{\"boolValue\":false";
@@ -69,22 +112,28 @@ void append_any_value(const AnyValue& value, std::string& out) {
       out += '}';
       break;
     case AnyKind::bytes:
-      out += "{\"bytesValue\":\"" + encode_base64(value.as_bytes(), Base64Alphabet::standard) + '"';
+      out += "{\"bytesValue\":\"";
+      out.add_base64(value.as_bytes());
+      out += '"';
       break;
   }
   out += '}';
 }
 
-void append_attributes(const Attributes& attributes, std::string& out) {
+void append_pair(const KeyValue& pair, JsonOutput& out) {
+  out += "{\"key\":";
+  out.add_quoted(pair.key);
+  out += ",\"value\":";
+  append_any_value(pair.value, out);
+  out += '}';
+}
+
+void append_attributes(const Attributes& attributes, JsonOutput& out) {
   out += '[';
   const char* separator = "";
   for (const KeyValue& pair : attributes) {
     out += std::exchange(separator, ",");
-    out += "{\"key\":";
-    append_json_string(out, pair.key);
-    out += ",\"value\":";
-    append_any_value(pair.value, out);
-    out += '}';
+    append_pair(pair, out);
   }
   out += ']';
 }
@@ -105,13 +154,14 @@ template <class Item>
 inline constexpr uint32_t listing_field<ScopeItems<Item>> = 2;
 
 template <class T>
-void append_message(std::string_view encoded, Scratch& scratch, std::string& out);
+void append_message(std::string_view encoded, Scratch& scratch, JsonOutput& out);
 
 // Writes a field unless it has its default.
 struct WriteField {
   std::string_view encoded;  // The message, which the caller of append_otlp_json() owns.
   Scratch& scratch;
-  std::string& out;
+  JsonOutput& out;
+  uint32_t undecoded_field;  // The list that was left out when the message was decoded, or 0.
 
   void name(const char* text) const {
     if (out.back() != '{') out += ',';
@@ -122,7 +172,7 @@ struct WriteField {
   void text(uint32_t, const char* field, std::string_view value) const {
     if (value.empty()) return;
     name(field);
-    append_json_string(out, value);
+    out.add_quoted(value);
   }
   void id(uint32_t, const char* field, std::string_view value) const {
     if (value.find_first_not_of('\0') == std::string_view::npos) return;
@@ -182,7 +232,12 @@ struct WriteField {
     name(field);
     append_any_value(value, out);
   }
-  void attributes(uint32_t, const char* field, const Attributes& attributes) const {
+  void attributes(uint32_t number, const char* field, const Attributes& attributes) const {
+    if (number == undecoded_field) {
+      return elements(number, field, [this](std::string_view pair, Scratch& memory) {
+        append_pair(decode_key_value(pair, memory), out);
+      });
+    }
     if (attributes.empty()) return;
     name(field);
     append_attributes(attributes, out);
@@ -194,16 +249,22 @@ struct WriteField {
     name(field);
     append_message<T>(value.encoded(), scratch, out);
   }
-  // Only one element is decoded at a time, since two bytes may become hundreds.
   template <class T>
   void messages(uint32_t number, const char* field, const Messages<T>&) const {
+    elements(number, field, [this](std::string_view element, Scratch& memory) {
+      append_message<T>(element, memory, out);
+    });
+  }
+  // Only one element is decoded at a time, since two bytes may become hundreds.
+  template <class Append>
+  void elements(uint32_t number, const char* field, Append append) const {
     Scratch of_element(1024);
     bool is_first = true;
     for (ProtobufReader fields(encoded); fields.next();) {
       if (fields.field() != number) continue;
       if (is_first) name(field);
-      out += std::exchange(is_first, false) ? '[' : ',';
-      append_message<T>(fields.bytes(), of_element, out);
+      out += std::exchange(is_first, false) ? "[" : ",";
+      append(fields.bytes(), of_element);
       of_element.reset();
     }
     if (!is_first) out += ']';
@@ -231,28 +292,54 @@ struct WriteField {
   }
 };
 
+// Finds the number of the field in which a message has its attributes.
+struct AttributesSearch : FieldNumberSearch {
+  void attributes(uint32_t field, auto&&...) { found = field; }
+  void choice(auto&&...) {}
+  void flag(auto&&...) {}
+  void zigzag(auto&&...) {}
+  void real(auto&&...) {}
+  void optional_real(auto&&...) {}
+  void real_or_integer(auto&&...) {}
+  void packed_fixed64(auto&&...) {}
+  void packed_reals(auto&&...) {}
+  void packed_varints(auto&&...) {}
+};
+
+// Returns the field whose list may be too long to be decoded at once, or 0. Nothing limits the
+// number of short attributes, nor that of empty resources, scopes and metrics, which are no items.
 template <class T>
-void append_message(std::string_view encoded, Scratch& scratch, std::string& out) {
-  // Empty resources, scopes and metrics are no items, so nothing limits the length of their lists.
-  constexpr bool is_listing = listing_field<T> != 0;
+uint32_t long_list_of(std::string_view encoded) {
+  constexpr size_t decoded_attributes_max = 10'000;
+  if (listing_field<T> != 0 || encoded.size() < decoded_attributes_max) return listing_field<T>;
+  const T empty{};
+  AttributesSearch search{};
+  T::visit(empty, search);
+  size_t count = 0;
+  for (ProtobufReader fields(encoded); fields.next();)
+    if (fields.field() == search.found) ++count;
+  return count > decoded_attributes_max ? search.found : 0;
+}
+
+template <class T>
+void append_message(std::string_view encoded, Scratch& scratch, JsonOutput& out) {
+  const uint32_t long_list = long_list_of<T>(encoded);
   std::string without_list;
-  for (ProtobufReader fields(encoded); is_listing && fields.next();)
-    if (fields.field() != listing_field<T>) without_list += fields.whole_field();
-  const Lazy<T> message(is_listing ? without_list : encoded, scratch);
+  for (ProtobufReader fields(encoded); long_list != 0 && fields.next();)
+    if (fields.field() != long_list) without_list += fields.whole_field();
+  const Lazy<T> message(long_list != 0 ? without_list : encoded, scratch);
   out += '{';
-  T::visit(message.read(), WriteField{encoded, scratch, out});
+  T::visit(message.read(), WriteField{encoded, scratch, out, long_list});
   out += '}';
 }
 
 template <class Item>
-void append(std::string_view encoded, std::string& out) {
+void append(std::string_view encoded, JsonOutput& out) {
   Scratch scratch;
   append_message<Telemetry<Item>>(encoded, scratch, out);
 }
 
-}  // namespace
-
-void append_otlp_json(otlp::Signal signal, std::string_view encoded, std::string& out) {
+void append(otlp::Signal signal, std::string_view encoded, JsonOutput out) {
   switch (signal) {
     case otlp::Signal::traces:
       return append<Span>(encoded, out);
@@ -261,6 +348,18 @@ void append_otlp_json(otlp::Signal signal, std::string_view encoded, std::string
     case otlp::Signal::logs:
       return append<LogRecord>(encoded, out);
   }
+}
+
+}  // namespace
+
+void append_otlp_json(otlp::Signal signal, std::string_view encoded, std::string& out) {
+  append(signal, encoded, {out, nullptr});
+}
+
+void write_otlp_json(otlp::Signal signal, std::string_view encoded, const TakePiece& take) {
+  std::string piece;
+  append(signal, encoded, {piece, &take});
+  take(piece);
 }
 
 }  // namespace alloy::wire

@@ -1,4 +1,8 @@
 """Tests that very large log records, and those that grow as JSON, keep exporters within the memory limit."""
+import base64
+import json
+import shutil
+import subprocess
 import tempfile
 import threading
 import unittest
@@ -53,6 +57,10 @@ class LargeItems(Story):
         self.check(b"\xff" * 19_000_000, "send_failed")
 
 
+def line_of(record):
+    return ('{"resourceLogs":[{"resource":{},"scopeLogs":[{"scope":{},"logRecords":[%s]}]}]}\n' % record).encode()
+
+
 class GrowingJson(Story):
     LIMIT = 128 * MIB
     EXPORTERS = {
@@ -62,7 +70,11 @@ class GrowingJson(Story):
     # Two bytes become 22.
     ATTRIBUTES = field(1, field(2, field(2, field(6, b"") * 1900) * 250))
 
-    def start(self, exporter):
+    # One record of 12 MB becomes 57 MB.
+    WIDE = field(1, field(2, field(2, field(6, field(1, b"") + field(2, field(1, b""))) * 1_500_000)))
+    WIDE_JSON = line_of('{"attributes":[%s]}' % ",".join(['{"key":"","value":{"stringValue":""}}'] * 1_500_000))
+
+    def start(self, exporter, more=""):
         self.port, self.sizes, self.answers = free_port(), [], threading.Event()
         self.answers.set()
         self.addCleanup(self.answers.set)
@@ -77,7 +89,7 @@ class GrowingJson(Story):
             do_PUT = do_POST
         arguments = self.EXPORTERS[exporter].replace("URL", "http://" + self.enter(Server(Handler)).address)
         config = RECEIVER.format(port=self.port, inputs=f"otelcol.exporter.{exporter}.e.input")
-        config += f'otelcol.exporter.{exporter} "e" {{\n{arguments.replace("FOLDER", str(self.folder))}\n}}\n'
+        config += f'otelcol.exporter.{exporter} "e" {{\n{arguments.replace("FOLDER", str(self.folder))}\n{more}\n}}\n'
         self.alloy = self.enter(Alloy(tempfile.mkdtemp(dir=self.folder), config, ["--stability.level=experimental"],
                                       wrap=["env", f"GOMEMLIMIT={self.LIMIT}", "AWS_ACCESS_KEY_ID=a", "AWS_SECRET_ACCESS_KEY=b"]))
         eventually(lambda: is_listening("tcp", self.port))
@@ -96,6 +108,39 @@ class GrowingJson(Story):
                 self.start(exporter)
                 self.push(field(1, field(2, field(2, b"")) + field(2, b"") * 1_400_000))
                 self.await_sent(1)
+
+    def assert_same(self, found, wanted):
+        self.assertTrue(found == wanted, f"{len(found)} bytes differ from the {len(wanted)} expected")
+
+    def test_a_wide_record_is_rotated_by_its_whole_size(self):
+        self.start("file", "rotation { max_megabytes = 80 }")
+        self.push(self.WIDE)
+        self.push(self.WIDE)
+        self.await_sent(2)
+        self.assert_same([file.read_bytes() for file in self.folder.glob("out*")], [self.WIDE_JSON] * 2)
+
+    @unittest.skipUnless(shutil.which("zstd"), "needs zstd")
+    def test_a_wide_record_is_compressed_in_pieces(self):
+        self.start("file", 'compression = "zstd"')
+        self.push(self.WIDE)
+        self.await_sent(1)
+        content = (self.folder / "out").read_bytes()
+        self.assertEqual(int.from_bytes(content[:4], "big"), len(content) - 4)
+        self.assert_same(subprocess.run(["zstd", "-d"], input=content[4:], capture_output=True, check=True).stdout, self.WIDE_JSON[:-1])
+
+    def test_a_wide_record_fits_below_the_ceiling_of_otlphttp(self):
+        self.start("otlphttp")
+        self.push(field(1, field(2, field(2, field(6, field(1, b"") + field(2, field(1, b""))) * 1_000_000))))
+        self.await_sent(1)
+
+    def test_long_values_are_the_same_when_they_are_written_in_pieces(self):
+        self.start("file")
+        text = 'a"\u00e9\u20ac\U0001f600\n\x01' * 700_000
+        raw = bytes(range(251)) * 1000
+        self.push(field(1, field(2, field(2, field(5, field(1, text.encode())) + field(6, field(1, b"k") + field(2, field(7, raw)))))))
+        self.await_sent(1)
+        record = {"body": {"stringValue": text}, "attributes": [{"key": "k", "value": {"bytesValue": base64.b64encode(raw).decode()}}]}
+        self.assert_same((self.folder / "out").read_bytes(), line_of(json.dumps(record, ensure_ascii=False, separators=(",", ":"))))
 
     def test_a_backlog_waits_for_the_json_that_is_under_way(self):
         for exporter in ("otlphttp", "awss3"):

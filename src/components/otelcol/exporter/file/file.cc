@@ -19,7 +19,7 @@ class Input final : public ExportedReceiver<otlp::Batch> {
         channel_(options.services.find<LiveDebugging>(), options.global_id()),
         metrics_(options.metrics, "file/" + options.id),
         registry_(options.metrics),
-        files_(options.clock) {
+        files_(options.clock, OutputLimits::of(options.services)) {
     metrics_.watch_without_queue();
   }
 

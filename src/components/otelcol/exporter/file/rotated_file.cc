@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/memory_share.h"
 #include "base/system/open_output.h"
 #include "base/time/time_layout.h"
 
@@ -86,30 +87,50 @@ Result<> RotatedFile::open_file(Start start) {
 }
 
 Result<> RotatedFile::write(std::string_view record) {
+  return write(record.size(), [&](const auto& take) { take(record); });
+}
+
+Result<> RotatedFile::write(size_t size, const Make& make) {
   if (file_ < 0) TRY(open_file(Start::append));
   if (file_ < 0) return fail(fmt::format("the pipe {} has no reader", path_), ErrorKind::full);
-  if (rotation_ && size_ > 0 && size_ + record.size() > rotation_->bytes_max) TRY(put_aside());
-  if (stream_) return stream_->write(record);
+  if (rotation_ && size_ > 0 && size_ + size > rotation_->bytes_max) TRY(put_aside());
+  if (stream_) return write_to_stream(size, make);
   size_t done = 0;
-  while (done < record.size()) {
-    const ssize_t written = ::write(file_, record.data() + done, record.size() - done);
-    if (written < 0 && errno == EINTR) continue;
-    if (written > 0) {
-      done += static_cast<size_t>(written);
-      continue;
+  Result<> result;
+  make([&](std::string_view piece) {
+    while (result && !piece.empty()) {
+      const ssize_t written = ::write(file_, piece.data(), piece.size());
+      if (written > 0) {
+        done += static_cast<size_t>(written);
+        piece.remove_prefix(static_cast<size_t>(written));
+      } else if (written == 0 || errno != EINTR) {
+        result = system_failure("write", path_);
+      }
     }
-    const auto failure = system_failure("write", path_);
+  });
+  if (!result) {
     // Half a record would make the rest of the file unreadable. A device has no end to cut.
     // Others may have appended to the file or truncated it, so only its offset says where to cut.
     const off_t begin = ::lseek(file_, 0, SEEK_CUR) - static_cast<off_t>(done);
     if (done > 0 && ::ftruncate(file_, begin) != 0 && errno != EINVAL) {
       return system_failure("truncate", path_);
     }
-    return failure;
+    return result;
   }
-  size_ += record.size();
+  size_ += size;
   is_synced_ = false;
   return {};
+}
+
+// A pipe can't take back half a record, so the whole one must be at hand when its reader stalls.
+Result<> RotatedFile::write_to_stream(size_t size, const Make& make) {
+  if (size > bytes_of_share({.parts = 2, .bytes_max = 512 << 20}) + (16 << 20))
+    return fail(fmt::format("a record of {} MiB is too large for the pipe {}", size >> 20, path_),
+                ErrorKind::invalid);
+  std::string record;
+  record.reserve(size);
+  make([&](std::string_view piece) { record += piece; });
+  return stream_->write(record);
 }
 
 Result<> sync_and_close(int file) {

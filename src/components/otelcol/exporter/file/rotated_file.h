@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -36,6 +37,9 @@ class RotatedFile {
 
   // After an error nothing of the record is in the file. A pipe gets the rest of it later.
   Result<> write(std::string_view record);
+  // Does the same for a record of this size, which `make` passes on piece by piece.
+  using Make = std::function<void(const std::function<void(std::string_view)>& take)>;
+  Result<> write(size_t size, const Make& make);
   // Returns the descriptors of this file and of rotated files that may have unsynced data. The
   // caller syncs and closes them elsewhere, while writing continues.
   std::vector<int> take_unsynced();
@@ -48,6 +52,7 @@ class RotatedFile {
       : path_(std::move(path)), rotation_(rotation), clock_(clock) {}
 
   Result<> open_file(Start start);
+  Result<> write_to_stream(size_t size, const Make& make);
   // Rotates the file. Blocks if earlier rotated files still wait for take_unsynced().
   Result<> put_aside();
   void remove_old() const;

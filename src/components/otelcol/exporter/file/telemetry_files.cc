@@ -7,13 +7,14 @@
 #include <sys/stat.h>
 
 #include <fmt/format.h>
+#include <zstd.h>
 
 #include "base/protobuf.h"
+#include "components/otelcol/shared/exporting/otlp_json_text.h"
 #include "components/otelcol/shared/processing/batch_parts.h"
 #include "net/http/body_codec.h"
 #include "signals/otlp/messages.h"
 #include "text/patterns/path_part.h"
-#include "wire/otlp_json.h"
 
 namespace alloy::otelcol::exporter_file {
 namespace {
@@ -78,6 +79,37 @@ Result<> create_folders(const Arguments& arguments) {
       return std::unexpected(Error::from_errno("mkdir " + folder));
   }
   return {};
+}
+
+// Returns one zstd frame that states the size of its content, as net::pack_body() does.
+Result<std::string> compress_in_pieces(const OtlpJsonText& json, int level, OutputBudget& budget) {
+  const std::unique_ptr<ZSTD_CCtx, decltype(&ZSTD_freeCCtx)> zstd(ZSTD_createCCtx(), ZSTD_freeCCtx);
+  if (zstd == nullptr) return fail("no memory to compress a record", ErrorKind::full);
+  ZSTD_CCtx_setParameter(zstd.get(), ZSTD_c_compressionLevel, std::max(level, 1));
+  ZSTD_CCtx_setPledgedSrcSize(zstd.get(), json.size());
+  OutputText frame(budget);
+  std::string buffer(ZSTD_CStreamOutSize(), '\0');
+  bool is_good = true;
+  const auto compress = [&](std::string_view piece, ZSTD_EndDirective step) {
+    ZSTD_inBuffer in = {piece.data(), piece.size(), 0};
+    for (size_t left = 1; is_good && (step == ZSTD_e_end ? left > 0 : in.pos < in.size);) {
+      ZSTD_outBuffer out = {buffer.data(), buffer.size(), 0};
+      left = ZSTD_compressStream2(zstd.get(), &out, &in, step);
+      is_good = ZSTD_isError(left) == 0 && frame.add({buffer.data(), out.pos});
+    }
+  };
+  json.pass_on([&](std::string_view piece) { compress(piece, ZSTD_e_continue); });
+  compress({}, ZSTD_e_end);
+  if (!is_good) return fail("a record is too large to be compressed", ErrorKind::invalid);
+  return frame.take();
+}
+
+Result<> write_with_length(RotatedFile& file, Result<std::string> made) {
+  TRY(std::string content, std::move(made));
+  auto size = static_cast<uint32_t>(content.size());
+  if constexpr (std::endian::native == std::endian::little) size = std::byteswap(size);
+  content.insert(0, reinterpret_cast<const char*>(&size), sizeof size);
+  return file.write(content);
 }
 
 }  // namespace
@@ -152,30 +184,28 @@ Result<RotatedFile*> TelemetryFiles::file_at(const std::string& path) {
   return opened.file.get();
 }
 
-Result<std::string> TelemetryFiles::record_of(otlp::Signal signal, std::string_view encoded) const {
-  std::string content;
-  if (arguments_.format == "json") {
-    wire::append_otlp_json(signal, encoded, content);
-    if (arguments_.compression.empty()) return std::move(content) + "\n";
-  } else {
-    content = encoded;
-  }
-  if (!arguments_.compression.empty()) {
-    const auto& parameters = arguments_.compression_params;
-    TRY(content, net::pack_body(arguments_.compression, content,
-                                parameters ? static_cast<int>(parameters->level) : level_usual));
-  }
-  auto size = static_cast<uint32_t>(content.size());
-  if constexpr (std::endian::native == std::endian::little) size = std::byteswap(size);
-  content.insert(0, reinterpret_cast<const char*>(&size), sizeof size);
-  return content;
-}
-
 Result<> TelemetryFiles::write_to(const std::string& path, otlp::Signal signal,
                                   std::string_view encoded) {
-  TRY(const std::string record, record_of(signal, encoded));
   TRY(RotatedFile * file, file_at(path));
-  return file->write(record);
+  const std::string& compression = arguments_.compression;
+  const auto& parameters = arguments_.compression_params;
+  const int level = parameters ? static_cast<int>(parameters->level) : level_usual;
+  if (arguments_.format != "json")
+    return write_with_length(*file, net::pack_body(compression, encoded, level));
+  OtlpJsonText json(signal, encoded, limits_);
+  if (json.fits_budget()) {
+    std::string text = std::move(json).whole();
+    if (compression.empty()) return file->write(text += '\n');
+    return write_with_length(*file, net::pack_body(compression, text, level));
+  }
+  if (!compression.empty()) {
+    OutputBudget budget(limits_.bytes_for_whole(encoded.size()));
+    return write_with_length(*file, compress_in_pieces(json, level, budget));
+  }
+  return file->write(json.size() + 1, [&](const wire::TakePiece& take) {
+    json.pass_on(take);
+    take("\n");
+  });
 }
 
 Result<TelemetryFiles::Outcome> TelemetryFiles::write(const otlp::Batch& batch) {

@@ -10,6 +10,7 @@
 #include "base/mutex.h"
 #include "components/otelcol/exporter/file/arguments.h"
 #include "components/otelcol/exporter/file/rotated_file.h"
+#include "components/otelcol/shared/exporting/output_budget.h"
 #include "signals/otlp/batch.h"
 
 namespace alloy::otelcol::exporter_file {
@@ -17,7 +18,7 @@ namespace alloy::otelcol::exporter_file {
 // The class is thread-safe.
 class TelemetryFiles {
  public:
-  explicit TelemetryFiles(Clock& clock) : clock_(clock) {}
+  TelemetryFiles(Clock& clock, const OutputLimits& limits) : clock_(clock), limits_(limits) {}
 
   // Opens the file, unless there is one per group. After an error, nothing has changed.
   Result<> configure(const Arguments& arguments);
@@ -46,12 +47,11 @@ class TelemetryFiles {
 
   Result<std::string> path_of(std::string_view group) const REQUIRES(mutex_);
   Result<RotatedFile*> file_at(const std::string& path) REQUIRES(mutex_);
-  Result<std::string> record_of(otlp::Signal signal, std::string_view encoded) const
-      REQUIRES(mutex_);
   Result<> write_to(const std::string& path, otlp::Signal signal, std::string_view encoded)
       REQUIRES(mutex_);
 
   Clock& clock_;
+  const OutputLimits limits_;
   Mutex mutex_;
   Arguments arguments_ GUARDED_BY(mutex_);
   std::optional<Rotation> rotation_ GUARDED_BY(mutex_);

@@ -5,10 +5,10 @@
 #include "components/otelcol/shared/exporting/exporter.h"
 #include "components/otelcol/shared/exporting/http_poster.h"
 #include "components/otelcol/shared/exporting/otlp_answer.h"
+#include "components/otelcol/shared/exporting/otlp_json_text.h"
 #include "components/otelcol/shared/exporting/vendor_client.h"
 #include "net/url.h"
 #include "services/cost/tenant.h"
-#include "wire/otlp_json.h"
 
 namespace alloy::otelcol::exporter_otlphttp {
 namespace {
@@ -66,6 +66,7 @@ class HttpSender final : public RequestSender, public PieceWriter, public cost::
         poster_(std::move(poster)),
         arguments_(std::move(arguments)),
         is_compressed_(!arguments_.client.content_encoding().value_or("").empty()),
+        limits_(OutputLimits::of(component.services)),
         clock_(component.clock),
         logger_(component.logger) {}
 
@@ -75,13 +76,12 @@ class HttpSender final : public RequestSender, public PieceWriter, public cost::
 
   Sending write(const ExportRequest& piece, OutputBudget& budget, StopToken stop) override {
     std::string memory;
-    std::string json;
-    wire::append_otlp_json(piece.signal, body_of(piece).joined(memory), json);
+    const net::Pieces body = body_of(piece);
+    std::string json = OtlpJsonText(piece.signal, body.joined(memory), limits_).whole();
     budget.take_uncut(json.size());
     return post(piece, std::move(json), std::move(stop));
   }
   bool repeats_resources(otlp::Signal) const override { return false; }
-  bool has_ceiling() const override { return false; }
   otlp::ClientKeys client_keys() const override { return poster_->client_keys(); }
 
  private:
@@ -105,6 +105,7 @@ class HttpSender final : public RequestSender, public PieceWriter, public cost::
   const std::unique_ptr<HttpPoster> poster_;
   const Arguments arguments_;
   const bool is_compressed_;
+  const OutputLimits limits_;
   Clock& clock_;
   const Logger logger_;
 };

@@ -132,9 +132,8 @@ Task<PiecewiseSender::Written> PiecewiseSender::write(ExportRequest piece, Cutti
           : 0;
   if (least > bytes_max) co_return Written{.bytes = least};
   OutputBudget budget(bytes_max);
-  const uint64_t ceiling = writer_->has_ceiling() ? ceiling_for(bytes_max) : UINT64_MAX;
   Result<Sending> sending =
-      under_ceiling(ceiling, [&] { return writer_->write(piece, budget, stop); });
+      under_ceiling(ceiling_for(bytes_max), [&] { return writer_->write(piece, budget, stop); });
   if (!sending || budget.is_exceeded()) co_return Written{.bytes = least};
   bytes_under_way_ += budget.taken();
   co_return Written{*std::move(sending), std::max(least, budget.taken()), share_of(budget.taken())};

@@ -26,9 +26,6 @@ class PieceWriter {
   // Tells whether write() reads the resource and the scope again for each item. That takes time
   // even if little is written, so it counts as the minimum cost of a piece.
   virtual bool repeats_resources(otlp::Signal /*signal*/) const { return true; }
-  // Tells whether a piece that reaches the ceiling of memory is halved, and at last refused. Only a
-  // writer of OTLP may say no, since the limits for requests and items bound what it makes.
-  virtual bool has_ceiling() const { return true; }
   virtual otlp::ClientKeys client_keys() const { return {}; }
 
  protected:
