@@ -2,6 +2,8 @@
 connections, while alloy is killed. Every line must arrive, and only those that were on their way at
 a kill may arrive twice."""
 import json
+import re
+import sys
 import time
 import unittest
 
@@ -222,6 +224,24 @@ loki.write "out" {{
             interrupt()
             alloy.start()
             eventually(lambda: {json.loads(line)["body"] for line in list(sink.lines)} == sent, what="all events")
+
+
+class DeepObjects(Story):
+
+    def test_each_watch_logs_the_first_object_that_is_too_deep(self):
+        self.addCleanup(sys.setrecursionlimit, sys.getrecursionlimit())
+        sys.setrecursionlimit(10_000)
+        deep = json.loads("[" * 1100 + "]" * 1100)
+        api = self.enter(KubernetesApi())
+        api.put("/api/v1/pods", "flat", extra=[[]] * 2000, text='"' + "[" * 2000)
+        api.put("/api/v1/pods", "listed", extra=deep)
+        api.put("/api/v1/pods", "second", extra=deep)
+        alloy = self.enter(Alloy(self.folder, "".join(
+            f'discovery.kubernetes "{role}" {{\napi_server = "{api.url}"\nrole = "{role}"\n}}\n' for role in ("pod", "service"))))
+        eventually(lambda: sum("watch=true&resourceVersion=" in request for request in api.requests) >= 2)
+        api.put("/api/v1/services", "watched", extra=deep)
+        eventually(lambda: "d/watched" in alloy.log())
+        self.assertEqual(re.findall(r"more than 1000 levels.* object=(\S+)", alloy.log()), ["d/listed", "d/watched"])
 
 
 if __name__ == "__main__":

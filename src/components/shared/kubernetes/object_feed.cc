@@ -73,7 +73,8 @@ ObjectFeed::ObjectFeed(Options options)
                  .on_changes = [this](ObjectChanges changes) { add_waiting(std::move(changes)); },
                  .on_failure = [this](const Error& error) { report(error); },
                  .throttle = throttle_,
-                 .health = &options_.health}) {}
+                 .health = &options_.health,
+                 .logger = options_.logger}) {}
 
 Task<> ObjectFeed::pull(Duration interval, std::string version, StopToken stop) {
   const Listing listing = {.exact_version = std::move(version)};

@@ -38,7 +38,8 @@ Informer ObjectWatch::make_informer(size_t index) {
                          failure_ = error.message();
                          has_news_.notify();
                        },
-                   .health = health_});
+                   .health = health_,
+                   .logger = logger_});
 }
 
 Task<> ObjectWatch::run(StopToken stop) {

@@ -43,7 +43,8 @@ Informer TargetWatch::make_informer(size_t index) {
              options_.on_failure(*type, error);
              if (error.kind() == ErrorKind::invalid) add_news({index, std::nullopt});
            },
-       .health = options_.health});
+       .health = options_.health,
+       .logger = options_.logger});
 }
 
 // This may be called from any thread.

@@ -84,7 +84,8 @@ Task<> Follower::run(StopToken stop) {
                                       {{"namespace", name_space_}, {"err", error}});
            },
        .throttle = throttle_,
-       .health = &environment_.health});
+       .health = &environment_.health,
+       .logger = environment_.logger});
   TaskGroup tasks(co_await boost::asio::this_coro::executor, TaskGroup::Strands::shared);
   tasks.spawn(informer.run(stop));
   co_await hand_on(stop);

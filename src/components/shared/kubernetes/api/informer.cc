@@ -1,5 +1,6 @@
 #include "components/shared/kubernetes/api/informer.h"
 
+#include <algorithm>
 #include <atomic>
 
 #include "base/memory/memory_limit.h"
@@ -21,6 +22,22 @@ constexpr int forbidden = 403;
 constexpr int gone = 410;
 constexpr int unprocessable = 422;
 constexpr int too_many_requests = 429;
+
+// Tells whether the text has more levels than JsonDocument is sure to read as JSON.
+bool is_deeply_nested(std::string_view json) {
+  constexpr int64_t levels_max = 1000;
+  // Counting is much faster than following strings, and few objects have this many brackets.
+  if (std::ranges::count(json, '{') + std::ranges::count(json, '[') <= levels_max) return false;
+  int64_t level = 0;
+  for (size_t i = 0; i < json.size() && level <= levels_max; ++i) {
+    if (json[i] == '{' || json[i] == '[') ++level;
+    if (json[i] == '}' || json[i] == ']') --level;
+    if (json[i] != '"') continue;
+    for (++i; i < json.size() && json[i] != '"'; ++i)
+      if (json[i] == '\\') ++i;
+  }
+  return level > levels_max;
+}
 
 }  // namespace
 
@@ -114,7 +131,11 @@ class Informer::ListAnswer final : public Answer {
  public:
   explicit ListAnswer(Informer& informer)
       : informer_(informer),
-        reader_(informer.options_.type, std::bind_front(&Informer::share, &informer)),
+        reader_(informer.options_.type,
+                [&informer](ClusterObjectPointer object, std::string_view json) {
+                  informer.warn_if_deep(*object, json);
+                  return informer.share(std::move(object));
+                }),
         silence_max_(informer.options_.timeouts.list) {}
   Result<ObjectList> finish() { return reader_.finish(); }
   std::string_view metadata_kind() const override { return "PartialObjectMetadataList"; }
@@ -192,6 +213,7 @@ class Informer::WatchAnswer final : public Answer {
   Result<> take_line(std::string_view line) {
     if (trim(line).empty()) return {};
     TRY(auto event, parse_watch_event(line, informer_.options_.type));
+    if (event.object != nullptr) informer_.warn_if_deep(*event.object, line);
     if (!event.version.empty() && !is_listing_)
       informer_.version_ = changes_.version = event.version;
     switch (event.kind) {
@@ -282,6 +304,15 @@ ClusterObjectPointer Informer::share(ClusterObjectPointer object) {
   if (auto former = known.lock(); former && options_.type.equal(*former, *object)) return former;
   known = object;
   return object;
+}
+
+void Informer::warn_if_deep(const ClusterObject& object, std::string_view json) {
+  if (has_warned_of_depth_ || !is_deeply_nested(json)) return;
+  has_warned_of_depth_ = true;
+  options_.logger.warn(
+      "an object has more than 1000 levels, and deeper ones may be read as text; further such "
+      "objects aren't logged",
+      {{"resource", options_.type.plural}, {"object", object.key()}});
 }
 
 void Informer::sweep() {

@@ -12,6 +12,7 @@
 
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "components/shared/kubernetes/api/api_health.h"
 #include "components/shared/kubernetes/api/list_reader.h"
 #include "components/shared/kubernetes/objects.h"
@@ -67,6 +68,7 @@ class Informer {
     // Failures are reported here until the next watch begins. It may be null.
     ApiHealth* health = nullptr;
     Timeouts timeouts = {};
+    Logger logger = {};
   };
   explicit Informer(Options options);
 
@@ -96,6 +98,7 @@ class Informer {
   void pass_on(ObjectChanges changes);
   Result<> count_list(size_t text_bytes);
   ClusterObjectPointer share(ClusterObjectPointer object);
+  void warn_if_deep(const ClusterObject& object, std::string_view json);
   void sweep();
   void recover();
 
@@ -115,6 +118,7 @@ class Informer {
   std::unordered_map<std::string, std::weak_ptr<const ClusterObject>> known_;
   size_t next_sweep_ = 0;  // At this size of known_, expired entries are erased.
   bool only_watches_ = false;
+  bool has_warned_of_depth_ = false;
   Backoff backoff_;
   Watched watched_ = Watched::briefly;
   std::minstd_rand random_{std::random_device{}()};

@@ -56,7 +56,8 @@ Result<> ListReader::take(std::string_view piece) {
 Result<> ListReader::end_item() {
   if (!trim(item_).empty()) {
     TRY(const auto document, JsonDocument::parse(item_));
-    list_.objects.push_back(keep_(type_.decode(document.root())));
+    ClusterObjectPointer object = type_.decode(document.root());
+    list_.objects.push_back(keep_ ? keep_(std::move(object), item_) : std::move(object));
     TRY(document.check());
   }
   item_.clear();

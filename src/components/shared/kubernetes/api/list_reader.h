@@ -23,9 +23,10 @@ struct ObjectList {
 // Parses a list incrementally, and buffers the JSON of only one object at a time.
 class ListReader {
  public:
-  // `keep` gets each object as soon as it is read, and returns the one to put into the list.
-  using Keep = std::function<ClusterObjectPointer(ClusterObjectPointer)>;
-  explicit ListReader(const ObjectType& type, Keep keep = std::identity())
+  // `keep` gets each object with its JSON as soon as it is read, and returns the one to put into
+  // the list.
+  using Keep = std::function<ClusterObjectPointer(ClusterObjectPointer, std::string_view)>;
+  explicit ListReader(const ObjectType& type, Keep keep = nullptr)
       : type_(type), keep_(std::move(keep)) {}
 
   // Takes the next bytes, which may end anywhere.
