@@ -24,15 +24,16 @@ Result<> keep_module_copy(const std::string& folder, const std::string& request,
   return replace_private_file(folder + "/last.alloy", next);
 }
 
-std::vector<std::string> read_module_copies(const std::string& folder, const std::string& request) {
-  std::vector<std::string> texts;
-  for (const char* name : {"/last.alloy", "/former.alloy"}) {
-    const Result<std::string> stored = read_file(folder + name);
+std::vector<ModuleCopy> read_module_copies(const std::string& folder, const std::string& request) {
+  std::vector<ModuleCopy> copies;
+  for (const bool is_former : {false, true}) {
+    const Result<std::string> stored =
+        read_file(folder + (is_former ? "/former.alloy" : "/last.alloy"));
     if (!stored) continue;
     std::string text = stored->substr(stored->find('\n') + 1);
-    if (copy_file_text(request, text) == *stored) texts.push_back(std::move(text));
+    if (copy_file_text(request, text) == *stored) copies.push_back({std::move(text), is_former});
   }
-  return texts;
+  return copies;
 }
 
 }  // namespace alloy::runtime

@@ -13,7 +13,11 @@ namespace alloy::runtime {
 Result<> keep_module_copy(const std::string& folder, const std::string& request,
                           const std::string& text);
 
+struct ModuleCopy {
+  std::string text;
+  bool is_former = false;  // The text is the older of the two.
+};
 // Returns the intact copies, the newest first.
-std::vector<std::string> read_module_copies(const std::string& folder, const std::string& request);
+std::vector<ModuleCopy> read_module_copies(const std::string& folder, const std::string& request);
 
 }  // namespace alloy::runtime

@@ -6,7 +6,7 @@ import unittest
 
 from http_targets import Quiet, Server
 from kubernetes_api import KubernetesApi
-from peers import ALLOY, Alloy, Story, eventually
+from peers import ALLOY, Alloy, Story, eventually, http
 
 INNER = 'declare "give" {{\n  export "value" {{ value = "{}" }}\n}}\n'
 OUTER = """import.git "inner" {{
@@ -112,6 +112,19 @@ class ModuleLock(Story):
         self.status = 200
         self.gives("two two")
         self.assertEqual(self.alloy.stop(), 0)
+
+    def test_a_start_from_the_older_copy_says_so(self):
+        self.alloy = self.enter(Alloy(self.folder, self.config))
+        self.publish("two")
+        copies = self.alloy.storage / "import.http.outer"
+        eventually(lambda: '"two "' in (copies / "last.alloy").read_text())
+        self.assertEqual(self.alloy.stop(), 0)
+        (copies / "last.alloy").write_text("cut")
+        self.status = 503
+        self.alloy.start()
+        notice = f"using the older copy {copies}/former.alloy, since last.alloy is missing, damaged"
+        eventually(lambda: notice in self.alloy.log(), what="that to be logged")
+        eventually(lambda: notice in http(self.alloy.url("/api/v1/overview"))[1], what="that to be shown")
 
 
 if __name__ == "__main__":

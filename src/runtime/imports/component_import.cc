@@ -92,7 +92,8 @@ class ComponentImport final : public ImportSource, public ComponentHost, public 
   const std::string folder_;
   AnyExecutor strand_;
   Event changed_;
-  AsyncLock applying_;  // Serializes evaluations and catch_up().
+  AsyncLock applying_;       // Serializes evaluations and catch_up().
+  std::string copy_notice_;  // Tells which disk copy is in use. `applying_` guards it.
 
   Mutex mutex_;
   Progress progress_ GUARDED_BY(mutex_);
@@ -157,7 +158,7 @@ Task<std::expected<ConfigSource, Failure>> ComponentImport::evaluate(BlockContex
   {
     MutexLock lock(mutex_);
     if (!applied) progress_.wanted = request;
-    trouble_ = "using the last good copy: " + content.error().message();
+    trouble_ = copy_notice_ + content.error().message();
   }
   changed_.notify();
   co_return *std::move(copy);
@@ -196,17 +197,25 @@ Task<> ComponentImport::catch_up() {
   const Result<> applied = co_await apply(progress().wanted);
   if (applied) co_return;
   MutexLock lock(mutex_);
-  trouble_ = "using the last good copy: " + applied.error().message();
+  trouble_ = copy_notice_ + applied.error().message();
 }
 
 Task<std::optional<ConfigSource>> ComponentImport::find_copy(ModuleRequestPointer request) {
   if (lock_ == nullptr) co_return std::nullopt;
-  const std::vector<std::string> texts =
+  const std::vector<ModuleCopy> copies =
       co_await run_blocking(environment_.options.executor.blocking(),
                             [&] { return read_module_copies(folder_, request->copy_key); });
-  for (const std::string& text : texts) {
+  for (const auto& [text, is_former] : copies) {
     ConfigSource copy = request->content(text);
-    if (lock_->admit(request->origin, copy)) co_return copy;
+    if (!lock_->admit(request->origin, copy)) continue;
+    copy_notice_ = "using the last good copy: ";
+    if (is_former) {
+      copy_notice_ =
+          fmt::format("using the older copy {}/former.alloy, since last.alloy {}: ", folder_,
+                      copies.size() > 1 ? "doesn't match the lock file"
+                                        : "is missing, damaged or for another request");
+    }
+    co_return copy;
   }
   co_return std::nullopt;
 }
