@@ -2,6 +2,7 @@
 import os
 import unittest
 
+from kubernetes_api import KubernetesApi
 from peers import Alloy, Story, eventually, free_port
 
 CONFIG = """
@@ -70,6 +71,16 @@ class UnreadableFiles(Story):
         os.chmod(file, 0o600)
         for component in READERS:
             wait_for(component, "healthy")
+
+    def test_positions_that_cannot_be_saved_are_logged(self):
+        api = self.enter(KubernetesApi())
+        config = f'loki.source.kubernetes_events "s" {{\nclient {{ api_server = "{api.url}" }}\nforward_to = []\n}}\n'
+        alloy = self.enter(Alloy(self.folder, config, wrap=AS_USER))
+        folder = alloy.storage / "loki.source.kubernetes_events.s"
+        folder.chmod(0o500)
+        self.addCleanup(folder.chmod, 0o700)
+        api.put("/api/v1/events", "e", message="m", involvedObject={"name": "p"}, lastTimestamp="2100-01-01T00:00:00Z")
+        eventually(lambda: "error writing positions file" in alloy.log())
 
     def test_a_foreign_entry_in_a_queue_ends_no_start(self):
         queue = self.folder / "storage/loki.write.w/queue"

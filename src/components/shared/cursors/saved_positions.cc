@@ -172,9 +172,14 @@ Result<> PositionsOwner::take(const std::vector<File>& files,
 }
 
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,
-                   StopToken stop) {
-  while (co_await clock.sleep(save_interval, stop) == Wake::elapsed)
-    co_await save_at_last(positions, executor);
+                   Logger logger, StopToken stop) {
+  bool was_saved = true;
+  while (co_await clock.sleep(save_interval, stop) == Wake::elapsed) {
+    const Result<> saved =
+        co_await run_blocking(executor.blocking(), [&] { return positions->save(); });
+    if (std::exchange(was_saved, saved.has_value()) && !saved)
+      logger.error("error writing positions file", {{"err", saved.error()}});
+  }
 }
 
 Task<> save_at_last(std::shared_ptr<PositionsFile> positions, Executor& executor) {

@@ -64,9 +64,9 @@ class PositionsOwner {
   std::shared_ptr<void> claim_;
 };
 
-// Saves what has changed every second until asked to stop.
+// Saves what has changed every second until asked to stop, and logs when that begins to fail.
 Task<> keep_saving(std::shared_ptr<PositionsFile> positions, Executor& executor, Clock& clock,
-                   StopToken stop);
+                   Logger logger, StopToken stop);
 // Saves the positions one last time, when they no longer change.
 Task<> save_at_last(std::shared_ptr<PositionsFile> positions, Executor& executor);
 

@@ -147,7 +147,8 @@ Task<> PodTailers::run(StopToken stop) {
       co_await run_blocking(executor_.blocking(), [this] { return inspect(positions_path_); });
   if (saved) stopped_ns_ = saved->modified_ns - Duration(1s).count();
   TaskGroup saving(strand_, TaskGroup::Strands::shared);
-  saving.spawn(keep_saving(environment_.positions, executor_, environment_.clock, stop));
+  saving.spawn(keep_saving(environment_.positions, executor_, environment_.clock,
+                           environment_.logger, stop));
   saving.spawn(look_again(stop));
   if (auto former = find_open(*environment_.positions); !former.empty())
     saving.spawn(finish_ended(std::move(former), stop));

@@ -151,7 +151,7 @@ Task<> Events::run(StopToken stop) {
     subscription = cluster->subscribe([this] { changed_.notify(); });
   TaskGroup upkeep(options().strand, TaskGroup::Strands::shared);
   upkeep.spawn(Forwarder::run(forwarder_, stop));
-  upkeep.spawn(keep_saving(positions_, options().executor, clock(), stop));
+  upkeep.spawn(keep_saving(positions_, options().executor, clock(), logger(), stop));
   while (co_await changed_.wait(stop) == Wake::notified) co_await reconcile(stop);
   for (const auto& [name, running] : all_running()) running->stop.request_stop();
   co_await tasks_.join();
