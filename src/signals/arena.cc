@@ -5,11 +5,14 @@
 #include <bit>
 #include <cstring>
 #include <set>
+#include <span>
 #include <sys/mman.h>
 #include <unistd.h>
 #include <utility>
 
 #include "base/error.h"
+#include "base/memory/arena_meter.h"
+#include "base/memory/memory_claim.h"
 
 namespace alloy {
 
@@ -18,6 +21,17 @@ constexpr size_t commit_step = size_t{1} << 20;
 constexpr size_t readable_tail = 64;
 
 size_t round_to(size_t bytes, size_t step) { return (bytes + step - 1) / step * step; }
+
+// A large piece is only reused for its own size, so a burst of long labels would occupy its memory
+// forever. Returns the pages of a free piece that belong to the system, if `position` pieces come
+// before it in the free list. They stay counted as in use, since they are no room for new series.
+std::span<std::byte> returned_pages(std::byte* piece, size_t bytes, size_t position) {
+  constexpr size_t resident_bytes_max = 2 << 20;
+  static const auto page = static_cast<size_t>(::sysconf(_SC_PAGESIZE));
+  const size_t skipped = -std::bit_cast<uintptr_t>(piece) % page;
+  if (position * bytes < resident_bytes_max || bytes < skipped + page) return {};
+  return {piece + skipped, (bytes - skipped) / page * page};
+}
 }  // namespace
 
 Arena::Arena() {
@@ -59,6 +73,10 @@ size_t ArenaHeap::round_up(size_t bytes) {
 std::byte* ArenaHeap::allocate(size_t bytes) {
   bytes = round_up(bytes);
   in_use_ += bytes;
+  ArenaMeter::count(bytes);
+  // Rules can give each stream of a push a long label, which operator new doesn't see.
+  if (bytes > small_units * Arena::unit && MemoryClaim::is_set())
+    MemoryClaim::count(static_cast<int64_t>(bytes));
   std::byte* const piece = find_piece(bytes);
   const size_t chunk = chunk_of(piece);
   if (chunk >= pieces_in_chunk_.size()) pieces_in_chunk_.resize(chunk + 1);
@@ -76,6 +94,7 @@ std::byte* ArenaHeap::find_piece(size_t bytes) {
              found != free_large_.end() && !found->second.empty()) {
     std::byte* piece = found->second.back();
     found->second.pop_back();
+    in_use_ -= returned_pages(piece, bytes, found->second.size()).size();
     return piece;
   }
   if (static_cast<size_t>(end_ - next_) < bytes) {
@@ -96,7 +115,12 @@ void ArenaHeap::free(std::byte* piece, size_t bytes) {
     free_[units] = piece;
     if (--pieces_in_chunk_[chunk_of(piece)] == 0) ++emptied_;
   } else {
-    free_large_[bytes].push_back(piece);
+    if (MemoryClaim::is_set()) MemoryClaim::count(-static_cast<int64_t>(bytes));
+    std::vector<std::byte*>& pieces = free_large_[bytes];
+    const std::span<std::byte> pages = returned_pages(piece, bytes, pieces.size());
+    pieces.push_back(piece);
+    in_use_ += pages.size();
+    if (!pages.empty()) ::madvise(pages.data(), pages.size(), MADV_DONTNEED);
   }
 }
 
