@@ -7,6 +7,7 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "base/memory/arena_meter.h"
 #include "base/text.h"
 #include "components/prometheus/scrape/report_metrics.h"
 #include "components/prometheus/shared/exemplar_labels.h"
@@ -262,7 +263,9 @@ Result<SeriesCache::Entry*> Ingest::read_new(const Line& line, IngestScratch& sc
   TRY(check_labels(scratch.builder.labels(), counts));
   // The limit keeps an explosion of series out of memory, so lines beyond it are only counted.
   if (counts.sample_limit_exceeded) return &uncached_;
+  const ArenaMeter meter;
   SeriesRef series = store_.intern(scratch.builder.labels());
+  unchecked_ += static_cast<uint32_t>(meter.bytes() >> 10);
   return &cache_.add(line.text, *series.detach());
 }
 

@@ -10,7 +10,8 @@ namespace alloy::prometheus::scrape {
 
 namespace {
 
-// The memory budget is checked each time that this many new series have come.
+// The memory budget is checked each time that this many new series have come. A series counts once
+// more per KiB that it takes, since rules can make its labels long.
 constexpr uint32_t checked_every = 256;
 
 // A receiver keeps about this much for each series whose metadata it is told.
@@ -100,7 +101,8 @@ Result<> Ingest::check_labels(std::span<const Label> labels, IngestCounts& count
 }
 
 bool Ingest::lacks_memory(const IngestScratch& scratch) {
-  if (memory_ == nullptr || ++unchecked_ % checked_every != 0) return false;
+  if (memory_ == nullptr || ++unchecked_ < checked_every) return false;
+  unchecked_ = 0;
   // Metadata is only allocated after the whole response is read, here and in the receivers.
   const size_t told = std::max(scratch.described.size(), scratch.metadata.capacity());
   const size_t bytes_to_come =

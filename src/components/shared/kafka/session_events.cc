@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "base/memory/arena_meter.h"
 #include "components/shared/kafka/session.h"
 
 namespace alloy::kafka {
@@ -158,6 +159,7 @@ Session::Reached* Session::find_reached(const Message& message) {
 
 void Session::take(const Message& message) {
   note_success();
+  const ArenaMeter labels;  // Rules can make the labels far longer than the message.
   Reached* reached = find_reached(message);
   if (reached == nullptr) {
     const auto owned =
@@ -173,7 +175,7 @@ void Session::take(const Message& message) {
   } else if (!gatherer_->add(message)) {
     return;
   }
-  bytes_ += message.value.size();
+  bytes_ += message.value.size() + labels.bytes();
   reached->next_offset = message.offset + 1;
 }
 

@@ -1,4 +1,5 @@
 // loki.source.gelf takes messages in the Graylog Extended Log Format over UDP.
+#include "base/memory/arena_meter.h"
 #include "component/component.h"
 #include "components/loki/shared/forwarder.h"
 #include "components/loki/source/gelf/message.h"
@@ -126,12 +127,13 @@ void GelfSink::gather(const Message& message) {
   const bool has_time = shared_.arguments.use_incoming_timestamp && time_ns != 0 &&
                         time_ns > -0x1p63 && time_ns < 0x1p63;
   const std::string_view line = batch_->keep(to_json(message));
+  const ArenaMeter meter;
   batch_->entries().push_back(
       {.labels = batch_->hold(store_.intern(labels.labels())),
        .timestamp_ns = has_time ? static_cast<int64_t>(time_ns)
                                 : shared_.options.clock.wall().time_since_epoch().count(),
        .line = line});
-  gathered_bytes_ += line.size();
+  gathered_bytes_ += line.size() + meter.bytes();
 }
 
 class Gelf final : public AwaitingComponentWith<Arguments> {

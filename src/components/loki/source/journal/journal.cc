@@ -1,6 +1,7 @@
 // loki.source.journal reads the journal of systemd and hands its entries on.
 
 #include "base/ascii.h"
+#include "base/memory/arena_meter.h"
 #include "base/system/private_storage.h"
 #include "base/text.h"
 #include "component/component.h"
@@ -107,8 +108,7 @@ class SourceJournal final : public AwaitingComponentWith<Arguments> {
   Task<std::shared_ptr<JournalReader>> open(std::shared_ptr<const Arguments> arguments);
   Task<bool> follow(std::shared_ptr<JournalReader> reader,
                     std::shared_ptr<const Arguments> arguments, StopToken stop);
-  std::shared_ptr<Batch> make_batch(const std::vector<JournalEntry>& entries,
-                                    const Arguments& arguments);
+  std::shared_ptr<Batch> make_batch(std::vector<JournalEntry>& entries, const Arguments& arguments);
   void add(const JournalEntry& entry, const Arguments& arguments, Batch& batch);
   Task<> save_positions(StopToken stop);
   void count_errors(std::string_view why, uint64_t count);
@@ -222,9 +222,12 @@ Task<> SourceJournal::run(StopToken stop) {
 // Reads until the arguments change or a stop. Returns false if the journal can't be read.
 Task<bool> SourceJournal::follow(std::shared_ptr<JournalReader> reader,
                                  std::shared_ptr<const Arguments> arguments, StopToken stop) {
-  while (!stop.stop_requested() && arguments == arguments_) {
-    const auto entries = co_await run_blocking(options().executor.blocking(),
-                                               [reader] { return reader->read(entries_a_batch); });
+  Result<std::vector<JournalEntry>> entries;
+  while (!stop.stop_requested() && (arguments == arguments_ || !entries->empty())) {
+    if (entries->empty()) {
+      entries = co_await run_blocking(options().executor.blocking(),
+                                      [reader] { return reader->read(entries_a_batch); });
+    }
     if (!entries) {
       logger().error("failed to read journal entry", {{"err", entries.error()}});
       report_unhealthy(entries.error().message());
@@ -265,11 +268,17 @@ void SourceJournal::count_errors(std::string_view why, uint64_t count) {
       .add(static_cast<double>(count));
 }
 
-std::shared_ptr<Batch> SourceJournal::make_batch(const std::vector<JournalEntry>& entries,
+// Takes entries from the front. Some are left if the rules make long labels.
+std::shared_ptr<Batch> SourceJournal::make_batch(std::vector<JournalEntry>& entries,
                                                  const Arguments& arguments) {
   auto batch = std::make_shared<Batch>();
-  for (const JournalEntry& entry : entries) add(entry, arguments, *batch);
-  batch->cursor = entries.back().cursor;
+  constexpr uint64_t labels_bytes_max = 4 << 20;
+  const ArenaMeter meter;
+  auto next = entries.begin();
+  while (next != entries.end() && meter.bytes() <= labels_bytes_max)
+    add(*next++, arguments, *batch);
+  batch->cursor = std::prev(next)->cursor;
+  entries.erase(entries.begin(), next);
   return batch;
 }
 

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "base/memory/arena_meter.h"
 #include "components/loki/source/syslog/splitter.h"
 
 namespace alloy::loki::source_syslog {
@@ -39,16 +40,18 @@ class MessageSink final : public incoming::LineSink {
     const std::span<const LogEntry> entries = batch_->entries();
     CO_TRY(co_await Forwarder::deliver_or_keep(forwarder_, entries, timeout, std::move(stop)));
     maker_.metrics().entries.add(static_cast<double>(entries.size()));
-    batch_ = std::make_shared<LogBatchBuilder>();
+    begin_batch();
     co_return Result<>();
   }
   void drop(std::string_view reason, const Error& error) override {
     if (batch_->entries().empty()) return;
     maker_.metrics().count_dropped(reason, static_cast<double>(batch_->entries().size()));
     maker_.logger().error("no receiver takes the entries", {{"err", error}});
-    batch_ = std::make_shared<LogBatchBuilder>();
+    begin_batch();
   }
 
+  // Rules can make the labels far longer than the messages.
+  bool is_full() const override { return labels_bytes_ > 1 << 20; }
   size_t unfinished_bytes() const override { return stream_.unfinished_bytes(); }
   bool is_between_records() const override { return stream_.is_between_messages(); }
 
@@ -62,13 +65,20 @@ class MessageSink final : public incoming::LineSink {
             .is_datagram = listener.protocol == "udp"};
   }
 
+  void begin_batch() {
+    batch_ = std::make_shared<LogBatchBuilder>();
+    labels_bytes_ = 0;
+  }
+
   void gather(Splitter& splitter, const incoming::Ends& ends) {
     EntryMaker::Sender sender{.ip = ends.peer.ip};
     if (ends.peer.names) sender.hostname = fmt::format("{}", fmt::join(*ends.peer.names, ","));
+    const ArenaMeter meter;
     while (const auto message = splitter.next()) {
       if (!splitter.is_later_piece() || !maker_.add_piece(*message, *batch_))
         maker_.add(*message, sender, *batch_);
     }
+    labels_bytes_ += meter.bytes();
   }
 
   EntryMaker maker_;
@@ -76,6 +86,7 @@ class MessageSink final : public incoming::LineSink {
   Splitter stream_;
   // Each batch gets a new builder, so that a quiet connection keeps no memory.
   std::shared_ptr<LogBatchBuilder> batch_ = std::make_shared<LogBatchBuilder>();
+  uint64_t labels_bytes_ = 0;
 };
 
 }  // namespace
