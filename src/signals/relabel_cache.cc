@@ -2,12 +2,16 @@
 #include "signals/relabel_cache.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/clock.h"
+#include "base/memory/arena_meter.h"
 #include "signals/many_labels.h"
 
 namespace alloy {
 
-RelabelCache::RelabelCache(SeriesStore& store) : store_(store) {}
+RelabelCache::RelabelCache(SeriesStore& store, Options options)
+    : store_(store), options_(std::move(options)) {}
 
 RelabelCache::~RelabelCache() {
   reset(nullptr);
@@ -19,7 +23,7 @@ void RelabelCache::reset(RelabelRulesPointer rules, LabelSet extra, Unlabelled u
     if (entry.uid != 0) drop(entry);
     return false;
   });
-  long_slots_.clear();
+  passing_slots_.clear();
   rules_ = std::move(rules);
   transform_ = nullptr;
   extra_ = std::move(extra);
@@ -34,6 +38,7 @@ void RelabelCache::reset_to(std::function<void(LabelBuilder&)> transform) {
 
 void RelabelCache::drop(Entry& entry) {
   if (entry.result != no_series) forgotten_.push_back(entry.result);
+  forgotten_large_units_ += entry.large_units;
   entry = {};
   --size_;
 }
@@ -50,7 +55,49 @@ const Series* RelabelCache::find(const Series& series) {
     ++counts_.deletes;
   }
   ++counts_.misses;
-  return compute(entry, series);
+  return options_.stop.stop_requested() ? compute_while_stopping(entry, series)
+                                        : compute(entry, series);
+}
+
+bool RelabelCache::is_large(const Series& series) const {
+  const Entry* entry = entries_.find(series.slot());
+  return entry != nullptr && entry->uid == series.uid() && entry->large_units > 0;
+}
+
+// Components still pass on what they hold at a stop, so only rules that are far slower than usual
+// are cut short.
+const Series* RelabelCache::compute_while_stopping(Entry& entry, const Series& series) {
+  constexpr Duration usual_time = std::chrono::microseconds(50);
+  constexpr Duration delay_max = 2s;
+  if (stop_delay_ > delay_max) return refuse("shutdown");
+  const SteadyTime began = real_clock().steady();
+  const Series* const result = compute(entry, series);
+  stop_delay_ += real_clock().steady() - began - usual_time;
+  return result;
+}
+
+const Series* RelabelCache::refuse(std::string_view reason) {
+  ++counts_.refusals;
+  ++batch_.refusals;
+  batch_.refusal = reason;
+  return nullptr;
+}
+
+// Large results end below the memory level `tight`, which would cost other components data and
+// sweep this cache. A cache that isn't the cause of a shortage goes on, as sources shed load
+// themselves.
+bool RelabelCache::has_room(uint64_t bytes) {
+  constexpr uint64_t bytes_per_look = 256 << 10;
+  const uint64_t limit = options_.process->limit_bytes;
+  const uint64_t large_bytes = bytes > usual_bytes ? large_units_ * usual_bytes + bytes : 0;
+  if (limit == 0 || (large_bytes <= limit / 256 && batch_.taken_bytes <= limit / 4)) return true;
+  if (bytes >= batch_.bytes_until_look) {
+    batch_.used_bytes = options_.process->resident_bytes();
+    batch_.bytes_until_look = bytes_per_look;
+  } else {
+    batch_.bytes_until_look -= bytes;
+  }
+  return batch_.used_bytes < limit / 100 * (large_bytes > limit / 16 ? 75 : 98);
 }
 
 bool RelabelCache::apply_rules() {
@@ -77,10 +124,66 @@ const Series* RelabelCache::compute(Entry& entry, const Series& series) {
   if (rules_ && !apply_rules()) return nullptr;
   if (transform_) transform_(builder_);
   if (builder_.labels().empty() && unlabelled_ == Unlabelled::dropped) return nullptr;
-  if (label_bytes(builder_.labels()) > cached_label_bytes_max) long_slots_.push_back(series.slot());
-  const Series* result = store_.intern(builder_.labels()).detach();
+  const size_t result_bytes = label_bytes(builder_.labels());
+  // Interning each of the remaining series only to refuse it would take long.
+  if (batch_.refusal == "memory" && result_bytes > label_bytes(labels_) + usual_bytes) {
+    drop(entry);
+    return refuse("memory");
+  }
+  const ArenaMeter meter;
+  SeriesRef result = store_.intern(builder_.labels());
+  const uint64_t bytes = meter.bytes();
+  const bool fits = has_room(bytes);
+  if (!fits && options_.when_short == WhenShort::refuse) {
+    drop(entry);
+    return refuse("memory");
+  }
+  const bool is_passing = !fits || result_bytes > cached_label_bytes_max;
+  if (is_passing) passing_slots_.push_back(series.slot());
+  batch_.passing_bytes += is_passing ? bytes : 0;
+  batch_.taken_bytes += bytes;
+  if (options_.process->limit_bytes > 0 && (is_passing || bytes > usual_bytes)) {
+    entry.large_units =
+        static_cast<uint16_t>(std::clamp<uint64_t>(bytes / usual_bytes, 1, UINT16_MAX));
+    large_units_ += entry.large_units;
+  }
   entry.result = store_.number_of(*result);
-  return result;
+  return result.detach();
+}
+
+RelabelCache::BatchEnd RelabelCache::end_batch() {
+  const Batch batch = std::exchange(batch_, {});
+  BatchEnd end{.passing = {}, .refusal = batch.refusal};
+  if (batch.refusals > 0) {
+    options_.logger.warn("relabelling refuses new series",
+                         {{"err", end.check().error()}, {"count", batch.refusals}});
+  }
+  // These results don't wait for release_forgotten(), which overlapping batches can put off.
+  for (const uint32_t slot : passing_slots_) {
+    Entry* entry = entries_.find(slot);
+    if (entry == nullptr || entry->result == no_series) continue;
+    const Series& result = store_.at(std::exchange(entry->result, no_series));
+    end.passing.push_back(store_.share(result));
+    store_.release(result);
+    large_units_ -= std::exchange(entry->large_units, 0);
+    drop(*entry);
+  }
+  passing_slots_.clear();
+  return end;
+}
+
+Result<> RelabelCache::BatchEnd::check() const {
+  if (refusal.empty()) return {};
+  return fail(refusal == "memory" ? "the relabelled series don't fit below the memory limit"
+                                  : "relabelling takes too long while the program stops",
+              ErrorKind::full);
+}
+
+void RelabelCache::forget_large() {
+  entries_.sweep([this](Entry& entry) {
+    if (entry.large_units > 0) drop(entry);
+    return entry.uid != 0;
+  });
 }
 
 void RelabelCache::forget(const Series& series) {
@@ -93,7 +196,8 @@ void RelabelCache::forget(const Series& series) {
 void RelabelCache::mark_unused() {
   ++period_;
   entries_.sweep([this](Entry& entry) {
-    if (entry.uid == 0 || entry.last_used + 2 > period_) return entry.uid != 0;
+    if (entry.uid == 0 || static_cast<uint16_t>(period_ - entry.last_used) < 2)
+      return entry.uid != 0;
     drop(entry);
     ++counts_.deletes;
     return false;
@@ -101,10 +205,7 @@ void RelabelCache::mark_unused() {
 }
 
 void RelabelCache::release_forgotten() {
-  for (const uint32_t slot : long_slots_) {
-    if (Entry* entry = entries_.find(slot); entry != nullptr && entry->uid != 0) drop(*entry);
-  }
-  long_slots_.clear();
+  large_units_ -= std::exchange(forgotten_large_units_, 0);
   for (const SeriesNumber number : forgotten_) store_.release(store_.at(number));
   forgotten_.clear();
 }

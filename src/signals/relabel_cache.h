@@ -1,11 +1,18 @@
 // Remembers what relabelling made of each series, by slot: a steady stream of samples is relabelled
 // by one array access a sample, however many series there are.
+//
+// Rules can make much of little, so the cache also holds its results to the memory limit, and ends
+// costly work when the program stops. docs/limits.md has the figures.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <stop_token>
 #include <vector>
 
+#include "base/duration.h"
+#include "base/log.h"
+#include "base/memory/memory_claim.h"
 #include "base/memory/slot_table.h"
 #include "signals/metrics/metric_batch.h"
 #include "signals/relabel.h"
@@ -22,7 +29,22 @@ class RelabelCache {
   struct Counts {
     uint64_t hits = 0;
     uint64_t misses = 0;
-    uint64_t deletes = 0;  // Entries given up because their series ended or their slot was reused.
+    uint64_t deletes = 0;   // Entries given up because their series ended or their slot was reused.
+    uint64_t refusals = 0;  // Calls of find() that returned null although no rule drops the series.
+  };
+
+  // What becomes of a new result for which memory has no room.
+  enum class WhenShort : unsigned char {
+    refuse,
+    // It is used, but not remembered. The owner must work in steps of a limited size, and call
+    // end_batch() after each.
+    forget,
+  };
+  struct Options {
+    Logger logger = {};
+    std::stop_token stop = {};  // The stop of the program.
+    WhenShort when_short = WhenShort::refuse;
+    const MemoryClaim::Process* process = &MemoryClaim::this_process();
   };
 
   // Counts the effects of a rule on the series that it has seen since reset(). A series that was
@@ -33,7 +55,7 @@ class RelabelCache {
     uint64_t dropped = 0;
   };
 
-  explicit RelabelCache(SeriesStore& store);
+  RelabelCache(SeriesStore& store, Options options);
   ~RelabelCache();
   RelabelCache(const RelabelCache&) = delete;
   RelabelCache& operator=(const RelabelCache&) = delete;
@@ -48,9 +70,28 @@ class RelabelCache {
   // Like reset(), for any other change of labels. Series that end up without labels are dropped.
   void reset_to(std::function<void(LabelBuilder&)> transform);
 
-  // Returns the series after relabelling, or null if the rules drop it. Valid until the next
+  // Returns the series after relabelling, or null if the rules drop it or the cache refuses it. A
+  // refusal isn't remembered. The result is valid until the next end_batch() and
   // release_forgotten().
   const Series* find(const Series& series);
+  // Tells whether the last result for the series counts against the memory limit, so that nobody
+  // else should keep it.
+  bool is_large(const Series& series) const;
+
+  struct BatchEnd {
+    // The results that aren't remembered. They stay valid while this list lives.
+    std::vector<SeriesRef> passing;
+    std::string_view refusal;  // "memory" or "shutdown" if a series was refused, or else empty.
+
+    // Returns the error for a source that can offer the batch again.
+    Result<> check() const;
+  };
+  // Ends a run of find() calls, and logs its refusals.
+  [[nodiscard]] BatchEnd end_batch();
+  // Tells whether the results that end_batch() would give up take more than a megabyte.
+  bool has_much_passing() const { return batch_.passing_bytes > 1 << 20; }
+  // Gives up the results that count against the memory limit, to make room for others.
+  void forget_large();
   // Gives up the entry of a series that ended; its result stays valid until release_forgotten().
   void forget(const Series& series);
   // Gives up the entries that no find() has asked for since the call before the last.
@@ -73,21 +114,43 @@ class RelabelCache {
   struct Entry {
     uint64_t uid = 0;  // The uid of the series before relabelling; 0 means that the entry is empty.
     SeriesNumber result = no_series;
-    uint32_t last_used = 0;  // The value of `period_` at the last use.
+    uint16_t last_used = 0;  // The value of `period_` at the last use.
+    // The memory of a large result, in units of `usual_bytes`. It is 0 without a memory limit.
+    uint16_t large_units = 0;
   };
+  // The state since the last end_batch().
+  struct Batch {
+    uint64_t taken_bytes = 0;
+    uint64_t passing_bytes = 0;
+    uint64_t bytes_until_look = 0;
+    uint64_t used_bytes = 0;  // The program's memory at the last look.
+    uint64_t refusals = 0;
+    std::string_view refusal;
+  };
+  // A result is large if it takes more than this beside the labels that other series have too.
+  static constexpr uint64_t usual_bytes = 512;
+
   bool apply_rules();
   const Series* compute(Entry& entry, const Series& series);
+  const Series* compute_while_stopping(Entry& entry, const Series& series);
+  bool has_room(uint64_t bytes);
+  const Series* refuse(std::string_view reason);
   void drop(Entry& entry);
 
   SeriesStore& store_;
+  const Options options_;
   RelabelRulesPointer rules_;
   std::function<void(LabelBuilder&)> transform_;
   LabelSet extra_;
   Unlabelled unlabelled_ = Unlabelled::dropped;
   SlotTable<Entry> entries_;
   std::vector<SeriesNumber> forgotten_;
-  std::vector<uint32_t> long_slots_;  // Series with long labels, cached only for current batches.
-  uint32_t period_ = 0;               // Counts the calls of mark_unused().
+  std::vector<uint32_t> passing_slots_;  // Series that are only cached until end_batch().
+  Batch batch_;
+  uint64_t large_units_ = 0;            // The sum of all entries and forgotten results.
+  uint64_t forgotten_large_units_ = 0;  // The part of the forgotten results.
+  Duration stop_delay_{};  // How much longer than usual the rules have run since the stop.
+  uint16_t period_ = 0;    // Counts the calls of mark_unused(), and may wrap around.
   size_t size_ = 0;
   Counts counts_;
   bool counts_rules_ = false;

@@ -198,7 +198,7 @@ TEST_CASE("rules that can't work are refused in the words of the real program") 
 
 TEST_CASE("a cache relabels a series once, however often its samples come") {
   SeriesStore store;
-  RelabelCache cache(store);
+  RelabelCache cache(store, {});
   cache.reset(std::make_shared<const RelabelRules>(std::vector<RelabelRule>{
                   {.source_labels = {"a"}, .regex = regex("no"), .action = RelabelAction::drop},
                   {.source_labels = {"a"}, .target_label = "b"}}),
@@ -238,6 +238,39 @@ TEST_CASE("a cache relabels a series once, however often its samples come") {
     CHECK(cache.size() == 0);
     CHECK(store.size() == 2);
   }
+}
+
+TEST_CASE("a cache only takes large results while memory has room") {
+  constexpr uint64_t limit = 16 << 20;
+  uint64_t used = limit / 100 * 85;
+  const MemoryClaim::Process process{limit, [&] { return used; }, [] {}};
+  auto when_short = RelabelCache::WhenShort::refuse;
+  SUBCASE("and refuses the others") {}
+  SUBCASE("and forgets the others") { when_short = RelabelCache::WhenShort::forget; }
+  SeriesStore store;
+  RelabelCache cache(store, {.when_short = when_short, .process = &process});
+  cache.reset(std::make_shared<const RelabelRules>(
+      std::vector<RelabelRule>{{.source_labels = {"note", "a"}, .target_label = "key"}}));
+  const std::string note(4000, 'x');
+  std::vector<SeriesRef> all;
+  for (int i = 0; i < 1000; ++i)
+    all.push_back(store.intern(std::vector<Label>{{"a", std::to_string(i)}, {"note", note}}));
+  const auto count_found = [&] {
+    return std::ranges::count_if(all, [&](const SeriesRef& one) { return cache.find(*one); });
+  };
+
+  const bool refuses = when_short == RelabelCache::WhenShort::refuse;
+  CHECK((count_found() < 1000) == refuses);
+  CHECK(cache.find(*all.front()) != nullptr);
+  CHECK(cache.find(*store.intern(std::vector<Label>{{"a", "usual"}})) != nullptr);
+  CHECK(cache.end_batch().check().has_value() != refuses);
+  CHECK(cache.size() < 500);
+  CHECK(store.size() < 1500);
+
+  used = limit / 2;
+  CHECK(count_found() == 1000);
+  CHECK(cache.end_batch().check().has_value());
+  CHECK(cache.size() > 1000);
 }
 
 TEST_CASE("a rule takes a pattern whose program is larger than RE2's usual limit") {

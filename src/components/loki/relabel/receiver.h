@@ -1,6 +1,7 @@
 // The receiver of loki.relabel: relabels the streams of a batch and passes it on.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,11 +29,16 @@ class Receiver final : public LinesRelay {
 
   Result<> take_part(const LogBatch& batch, BatchPart) override;
   bool send_held() override { return false; }
-  void relabel(const LogBatch& batch, Entries& out) REQUIRES(mutex_);
-  void show(const LogBatch& batch) REQUIRES(mutex_);
+  // Relabels entries until their labels are too many for one part, and gives the result to `send`,
+  // with the number of entries that it was made of.
+  Result<> relabel_part(const LogBatch& rest,
+                        const std::function<Result<>(const LogBatch&, size_t)>& send);
+  size_t relabel(const LogBatch& batch, Entries& out) REQUIRES(mutex_);
+  void show(std::span<const LogEntry> entries) REQUIRES(mutex_);
   void limit_cache() REQUIRES(mutex_);
 
   SeriesStore& store_;
+  const size_t part_bytes_max_;  // The labels of one part; SIZE_MAX without a memory limit.
   const LiveLogs live_;
   Counter& processed_;
   Counter& written_;

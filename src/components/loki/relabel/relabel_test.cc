@@ -1,6 +1,7 @@
 // loki.relabel as its users see it.
 #include <doctest/doctest.h>
 
+#include "base/memory/memory_budget.h"
 #include "component/testing/component_harness.h"
 #include "signals/logs_receiver.h"
 
@@ -13,7 +14,7 @@ namespace {
 struct Collector final : LogsReceiver {
   explicit Collector(SeriesStore& series_store) : store(series_store) {}
   Result<> receive(const LogBatch& batch) override {
-    if (refuses) return fail("full", ErrorKind::full);
+    if (refuses || lines.size() >= lines_max) return fail("full", ErrorKind::full);
     for (const LogEntry& entry : batch.entries)
       lines.push_back(store.describe(*entry.labels) + " " + std::string(entry.line));
     delivery = batch.delivery;
@@ -21,6 +22,7 @@ struct Collector final : LogsReceiver {
   }
   SeriesStore& store;
   bool refuses = false;
+  size_t lines_max = SIZE_MAX;
   std::vector<std::string> lines;
   DeliveryPointer delivery;
 };
@@ -122,6 +124,24 @@ TEST_CASE_FIXTURE(Fixture, "loki.relabel takes nothing any more once it has exit
   const auto result = left->receive({});
   REQUIRE_FALSE(result);
   CHECK(result.error().kind() == ErrorKind::stopped);
+}
+
+TEST_CASE("loki.relabel passes long labels on in parts, and repeats none after a refusal") {
+  MemoryBudget memory(1 << 20, real_clock(), [] { return 0; });
+  Fixture f;
+  f.relabel.services().add<MemoryBudget>(memory);
+  REQUIRE(f.update("rule {\ntarget_label = \"a\"\nreplacement = \"" + std::string(10'000, 'x') +
+                   "\"\n}"));
+  std::vector<std::string> levels(20);
+  for (size_t i = 0; i < levels.size(); ++i) levels[i] = std::to_string(i);
+  const DeliveryPointer delivery = Delivery::create([](Delivery::Outcome) {});
+  f.collector->lines_max = 10;
+  CHECK(!f.send(levels, delivery));
+  f.collector->lines_max = SIZE_MAX;
+  CHECK(f.send(levels, delivery));
+  REQUIRE(f.collector->lines.size() == levels.size());
+  for (size_t i = 0; i < levels.size(); ++i)
+    CHECK(f.collector->lines[i].ends_with(" " + levels[i]));
 }
 
 }  // namespace alloy

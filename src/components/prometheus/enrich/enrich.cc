@@ -5,7 +5,6 @@
 #include "components/prometheus/enrich/target_table.h"
 #include "components/prometheus/shared/mapped_batch.h"
 #include "components/shared/cache_sweeps.h"
-#include "components/shared/outgoing/storage/sample_route.h"
 
 namespace alloy::prometheus::enrich {
 namespace {
@@ -71,13 +70,12 @@ struct Exports {
   }
 };
 
-class Receiver final : public outgoing::SamplesRelay {
+class Receiver final : public MappingRelay {
  public:
   Receiver(const Options& component, SeriesStore& store)
-      : SamplesRelay(component),
+      : MappingRelay(component, store),
         cache_size_(component.metrics.gauge("alloy_prometheus_target_cache_size",
-                                            "Total size of targets cache")),
-        cache_(store) {}
+                                            "Total size of targets cache")) {}
 
   void configure(const Arguments& arguments) {
     set_next(arguments.forward_to);
@@ -87,33 +85,9 @@ class Receiver final : public outgoing::SamplesRelay {
     const MutexLock lock(mutex_);
     cache_.reset_to([table = std::move(table)](LabelBuilder& labels) { table->enrich(labels); });
   }
-  void forget_unused() {
-    const MutexLock lock(mutex_);
-    cache_.mark_unused();
-    if (in_flight_ == 0) cache_.release_forgotten();
-  }
 
  private:
-  Result<> take(const MetricBatch& batch) override {
-    MappedBatch mapped;
-    {
-      const MutexLock lock(mutex_);
-      ++in_flight_;
-      mapped.assign(batch, cache_);
-    }
-    MetricBatch enriched = mapped.batch();
-    enriched.delivery = batch.delivery;
-    const RelabelledScope scope = mapped.scope();
-    auto result = pass_on(enriched);
-    const MutexLock lock(mutex_);
-    if (--in_flight_ == 0) cache_.release_forgotten();
-    return result;
-  }
-
   Gauge& cache_size_;
-  Mutex mutex_;
-  RelabelCache cache_ GUARDED_BY(mutex_);    // The result for each series.
-  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches in progress, which use cached series.
 };
 
 class Enrich final : public ComponentWith<Arguments, Exports> {

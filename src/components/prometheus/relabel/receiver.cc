@@ -4,7 +4,7 @@
 namespace alloy::prometheus::relabel {
 
 Receiver::Receiver(const Options& component, SeriesStore& store)
-    : SamplesRelay(component),
+    : MappingRelay(component, store),
       live_(component, store),
       processed_(component.metrics.counter("alloy_prometheus_relabel_metrics_processed",
                                            "Total number of metrics processed",
@@ -19,10 +19,10 @@ Receiver::Receiver(const Options& component, SeriesStore& store)
       deletes_(component.metrics.counter("alloy_prometheus_relabel_cache_deletes",
                                          "Total number of cache deletes")),
       size_(component.metrics.gauge("alloy_prometheus_relabel_cache_size",
-                                    "Total size of relabel cache")),
-      cache_(store) {
+                                    "Total size of relabel cache")) {
   component.metrics.counter("alloy_prometheus_relabel_cache_ttl_evictions",
                             "Total number of cache entries evicted because their TTL expired");
+  const MutexLock lock(mutex_);
   cache_.count_rules();
 }
 
@@ -35,12 +35,7 @@ void Receiver::configure(RelabelRulesPointer rules,
   size_.set(0);
 }
 
-void Receiver::forget_unused() {
-  const MutexLock lock(mutex_);
-  cache_.mark_unused();
-  if (in_flight_ == 0) cache_.release_forgotten();
-  size_.set(static_cast<double>(cache_.size()));
-}
+void Receiver::note_cache_size() { size_.set(static_cast<double>(cache_.size())); }
 
 Receiver::Cardinality Receiver::cardinality() {
   const MutexLock lock(mutex_);
@@ -49,34 +44,7 @@ Receiver::Cardinality Receiver::cardinality() {
   return result;
 }
 
-Result<> Receiver::take(const MetricBatch& batch) {
-  std::unique_ptr<MappedBatch> relabeled;
-  {
-    const MutexLock lock(mutex_);
-    if (free_.empty()) {
-      relabeled = std::make_unique<MappedBatch>();
-    } else {
-      relabeled = std::move(free_.back());
-      free_.pop_back();
-    }
-    ++in_flight_;
-    relabel(batch, *relabeled);
-  }
-  MetricBatch out = relabeled->batch();
-  out.delivery = batch.delivery;
-  Result<> result;
-  if (!out.empty()) {
-    const RelabelledScope scope = relabeled->scope();
-    result = pass_on(out);
-  }
-
-  const MutexLock lock(mutex_);
-  if (--in_flight_ == 0) cache_.release_forgotten();
-  free_.push_back(std::move(relabeled));
-  return result;
-}
-
-void Receiver::relabel(const MetricBatch& batch, MappedBatch& out) {
+void Receiver::map(const MetricBatch& batch, MappedBatch& out) {
   if (live_.is_watched()) {
     std::vector<LiveMetrics::Change> changes;
     for (const Sample& sample : batch.samples) {
@@ -86,15 +54,16 @@ void Receiver::relabel(const MetricBatch& batch, MappedBatch& out) {
   }
   const RelabelCache::Counts counts = out.assign(batch, cache_);
   const MetricBatch relabeled = out.batch();
-  const size_t processed = batch.samples.size() + batch.histograms.size();
-  const size_t written = relabeled.samples.size() + relabeled.histograms.size();
-  processed_.add(static_cast<double>(processed));
-  written_.add(static_cast<double>(written));
+  // Refused samples aren't left out by a rule, and a batch that comes again only counts then.
+  if (!batch.delivery || cache_.counts().refusals == counted_.refusals) {
+    processed_.add(
+        static_cast<double>(batch.samples.size() + batch.histograms.size() - out.refused()));
+    written_.add(static_cast<double>(relabeled.samples.size() + relabeled.histograms.size()));
+  }
   hits_.add(static_cast<double>(counts.hits - counted_.hits));
   misses_.add(static_cast<double>(counts.misses - counted_.misses));
   deletes_.add(static_cast<double>(cache_.counts().deletes - counted_.deletes));
   counted_ = cache_.counts();
-  size_.set(static_cast<double>(cache_.size()));
 }
 
 }  // namespace alloy::prometheus::relabel

@@ -9,19 +9,15 @@
 #include "base/mutex.h"
 #include "components/prometheus/shared/live_metrics.h"
 #include "components/prometheus/shared/mapped_batch.h"
-#include "components/shared/outgoing/storage/sample_route.h"
 #include "signals/relabel_cache.h"
 
 namespace alloy::prometheus::relabel {
 
-class Receiver final : public outgoing::SamplesRelay {
+class Receiver final : public MappingRelay {
  public:
-  // The metrics and their counters belong to the component; close() comes before they go.
   Receiver(const Options& component, SeriesStore& store);
 
   void configure(RelabelRulesPointer rules, std::vector<MetricsReceiverPointer> forward_to);
-  // Forgets the cached results that haven't been used since the call before the last.
-  void forget_unused();
   // The effects of each rule on series so far, and the number of remembered series.
   struct Cardinality {
     std::vector<RelabelRule> rules;
@@ -31,8 +27,9 @@ class Receiver final : public outgoing::SamplesRelay {
   Cardinality cardinality();
 
  private:
-  Result<> take(const MetricBatch& batch) override;
-  void relabel(const MetricBatch& batch, MappedBatch& out) REQUIRES(mutex_);
+  void map(const MetricBatch& batch, MappedBatch& out) override REQUIRES(mutex_);
+  bool passes_on(const MetricBatch& mapped) const override { return !mapped.empty(); }
+  void note_cache_size() override REQUIRES(mutex_);
 
   const LiveMetrics live_;
   Counter& processed_;
@@ -42,13 +39,8 @@ class Receiver final : public outgoing::SamplesRelay {
   Counter& deletes_;
   Gauge& size_;
 
-  Mutex mutex_;
-  RelabelCache cache_ GUARDED_BY(mutex_);
   RelabelRulesPointer rules_ GUARDED_BY(mutex_);
-  size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches in progress, which pin cached series.
   RelabelCache::Counts counted_ GUARDED_BY(mutex_);  // The counts already added to the metrics.
-  // Reusable buffers. Each thread that is in receive() takes one.
-  std::vector<std::unique_ptr<MappedBatch>> free_ GUARDED_BY(mutex_);
 };
 
 }  // namespace alloy::prometheus::relabel

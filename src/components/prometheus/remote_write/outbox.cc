@@ -141,7 +141,7 @@ class Outbox::Lane final : public outgoing::OpenRequest {
 Outbox::Outbox(Options options, EncodingSettings settings)
     : outgoing::Outbox({.log = std::move(options.log),
                         .clock = options.clock,
-                        .logger = std::move(options.logger),
+                        .logger = options.logger,
                         .files = options.files,
                         .capacity = capacity_for(settings.samples_max),
                         .wait_max = settings.batch_deadline}),
@@ -151,7 +151,9 @@ Outbox::Outbox(Options options, EncodingSettings settings)
                   (settings_.relabel_rules && !settings_.relabel_rules->empty())),
       encoded_runs_(encoded_runs_kept, options.clock),
       series_runs_(run_size(settings_)),
-      cache_(options.store) {
+      cache_(options.store, {.logger = options.logger,
+                             .stop = options.stop,
+                             .when_short = RelabelCache::WhenShort::forget}) {
   std::vector<Label> extra;
   for (const auto& [name, value] : settings_.external_labels) extra.push_back({name, value});
   cache_.reset(settings_.relabel_rules, LabelSet(std::move(extra)), RelabelCache::Unlabelled::kept);
@@ -164,11 +166,25 @@ std::unique_ptr<outgoing::OpenRequest> Outbox::make_request(queue::OpenBatch::Op
   return std::make_unique<Lane>(std::move(options), settings_, store_.pool());
 }
 
+// Each series is written before the next is relabelled, so a batch needs no room for all results.
+const Series* Outbox::relabel(const Series& series) {
+  if (!transforms_) return &series;
+  if (cache_.has_much_passing()) release_results();
+  return cache_.find(series);
+}
+
+void Outbox::release_results() {
+  for (const SeriesRef& result : cache_.end_batch().passing)
+    if (tenants_) tenants_->forget(*result);
+  if (tenants_) tenants_->sweep(false);
+  cache_.sweep(false);
+}
+
 // Returns the series to write, and sets its tenant. Counts a dropped one and returns null.
 const Series* Outbox::transform(const Series& series, size_t kind,
                                 const outgoing::TenantPointer*& tenant) {
   tenant = &nobody_;
-  const Series* result = transforms_ ? cache_.find(series) : &series;
+  const Series* result = relabel(series);
   if (result == nullptr) {
     ++dropped_.by_relabelling[kind];
     return nullptr;
@@ -292,6 +308,7 @@ void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
                     is_v2 && settings_.send_exemplars ? BatchExtras::Exemplars::attached
                                                       : BatchExtras::Exemplars::ignored);
     }
+    const uint64_t refusals = cache_.counts().refusals;
     if (encoded != nullptr) {
       write_runs(batch.samples, *encoded);
     } else {
@@ -299,8 +316,9 @@ void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
     }
     add_histograms(batch);
     add_exemplars(batch);
-    if (tenants_) tenants_->sweep(false);
-    if (transforms_) cache_.sweep(false);
+    release_results();
+    if (batch.delivery && cache_.counts().refusals > refusals)
+      batch.delivery->fail({.message = "the program stops"});
   });
 }
 
@@ -319,7 +337,7 @@ void Outbox::add_each(std::span<const Item> items, Add add) {
   }
   std::vector<std::pair<const outgoing::Tenant*, const Item*>> rest;
   for (const Item& item : items) {
-    const Series* const series = transforms_ ? cache_.find(*item.series) : item.series;
+    const Series* const series = relabel(*item.series);
     const auto found = series != nullptr ? tenants_->find(*series) : std::nullopt;
     rest.emplace_back(found ? found->tenant->get() : nullptr, &item);
   }
@@ -370,16 +388,21 @@ void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const En
 
 void Outbox::write_each(SeriesRun& run, std::span<const Sample> samples) {
   SentSeries sent(store_);
+  const uint64_t refusals = cache_.counts().refusals;
+  bool keeps_results = transforms_;  // The cache couldn't free large results that a run keeps.
   for (size_t i = 0; i < samples.size(); ++i) {
     const Sample& sample = samples[i];
     const outgoing::TenantPointer* tenant = nullptr;
     const Series* series = transform(*sample.series, samples_count, tenant);
-    if (transforms_) sent.add(series);
+    keeps_results = keeps_results && !cache_.is_large(*sample.series);
+    if (keeps_results) sent.add(series);
     if (series == nullptr) continue;
     write(samples_count, sample, *series, nobody_,
           {.metadata = run_metadata_.empty() ? nullptr : run_metadata_[i]});
   }
-  run.sent = std::move(sent);
+  keeps_results = keeps_results && cache_.counts().refusals == refusals;
+  run.sent = keeps_results ? std::move(sent) : SentSeries();
+  if (transforms_ && !keeps_results) run.unpack();
 }
 
 // Appends an encoded run to the lane's request. If it returns false, nothing was written.

@@ -27,6 +27,7 @@ class Outbox final : public outgoing::Outbox {
     Clock& clock;
     Logger logger;
     queue::FileSystem* files = &queue::real_file_system();
+    StopToken stop = {};  // The stop of the program.
   };
   // Counts data that never became part of a request.
   struct Dropped {
@@ -52,6 +53,8 @@ class Outbox final : public outgoing::Outbox {
   void sweep() override REQUIRES(mutex_);
   const Series* transform(const Series& series, size_t kind, const outgoing::TenantPointer*& tenant)
       REQUIRES(mutex_);
+  const Series* relabel(const Series& series) REQUIRES(mutex_);
+  void release_results() REQUIRES(mutex_);
   Lane& lane_of(const outgoing::TenantPointer& tenant) REQUIRES(mutex_);
   template <class Item>
   bool write(size_t kind, const Item& item, const Series& series,

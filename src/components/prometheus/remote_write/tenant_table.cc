@@ -7,7 +7,9 @@
 namespace alloy::prometheus::remote_write {
 
 TenantTable::TenantTable(SeriesStore& store, TenantSettings settings)
-    : store_(store), settings_(std::move(settings)), stripped_(store) {
+    : store_(store),
+      settings_(std::move(settings)),
+      stripped_(store, {.when_short = RelabelCache::WhenShort::forget}) {
   stripped_.reset_to([label = settings_.label](LabelBuilder& labels) { labels.erase(label); });
 }
 
@@ -30,6 +32,7 @@ uint32_t TenantTable::number_of(const Series& series) {
 }
 
 void TenantTable::sweep(bool and_unused) {
+  (void)stripped_.end_batch();
   stripped_.sweep(and_unused);
   if (!and_unused || known_.size() < tenants_max) return;
   // A tenant that is in use has a second reference, from `tenants_` or an open request.

@@ -3,6 +3,7 @@
 
 #include <unordered_map>
 
+#include "base/memory/memory_share.h"
 #include "base/mutex.h"
 #include "component/component.h"
 #include "components/pyroscope/shared/profiles_relay.h"
@@ -93,10 +94,11 @@ class Relabeller final : public LabelChanger {
     }
     misses_.add();
     builder_.reset(labels.labels());
-    bytes_ += label_bytes(builder_.labels());
     const LabelSet result = rules_->apply(builder_) ? builder_.build() : LabelSet();
-    constexpr size_t remembered_bytes_max = 64 << 20;
-    if (known_.size() >= cache_size_max_ || bytes_ > remembered_bytes_max) clear();
+    const size_t bytes = label_bytes(labels.labels()) + label_bytes(result.labels());
+    const size_t bytes_max = bytes_of_share({.parts = 16, .bytes_max = 64 << 20});
+    if (known_.size() >= cache_size_max_ || bytes_ + bytes > bytes_max) clear();
+    bytes_ += bytes;
     known_.emplace(labels, result);
     size_.set(static_cast<double>(known_.size()));
     return result;
