@@ -5,7 +5,7 @@ import unittest
 from entrance_test import post
 from http_targets import Quiet, Server
 from peers import BUSY, Alloy, Story, eventually, free_port
-from products_test import MIB, peak_bytes
+from products_test import MIB, field, peak_bytes, varint
 from sender_shapes_test import is_listening
 
 LIMIT = 128 * MIB
@@ -38,9 +38,9 @@ class RelabelMemory(Story):
         self.assertLess(peak_bytes(self.alloy.child.pid), 2 * LIMIT)
 
     def test_series_without_room_are_counted_and_the_others_go_on(self):
-        self.start(self.scrape("prometheus.relabel.r", NOTE[:10_000], 60_000) + f'prometheus.relabel "r" {{\nforward_to = []\nrule {{\n{JOIN}}}\n}}\n')
+        self.start(self.scrape("prometheus.relabel.r", NOTE[:4000], 100_000) + f'prometheus.relabel "r" {{\nforward_to = []\nrule {{\n{JOIN}}}\n}}\n')
         self.await_sum("alloy_relabel_samples_shed_total", 1)
-        self.await_sum("alloy_prometheus_relabel_metrics_written", self.alloy.metric_sum("alloy_prometheus_relabel_metrics_written") + 1)
+        self.await_sum("alloy_prometheus_relabel_cache_hits", 1)
         self.assert_small_peak()
         self.assertRegex(self.alloy.log(), r"relabelling refuses new series.*prometheus.relabel.r.*memory limit")
 
@@ -50,6 +50,23 @@ class RelabelMemory(Story):
         self.await_sum("prometheus_remote_storage_samples_in_total", COUNT)
         self.assert_small_peak()
         self.assertNotRegex(self.alloy.log(), "relabelling refuses")
+
+    def test_a_push_of_series_without_room_is_refused_for_a_retry(self):
+        port = free_port()
+        self.start(f'prometheus.receive_http "a" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\n'
+                   f'grpc {{\nlisten_address = "127.0.0.1"\nlisten_port = {free_port()}\n}}\nforward_to = [prometheus.relabel.r.receiver]\n}}\n'
+                   f'prometheus.relabel "r" {{\nforward_to = []\nrule {{\nsource_labels = ["a"]\ntarget_label = "key"\nreplacement = "{NOTE}$1"\n}}\n}}\n')
+        eventually(lambda: is_listening("http", port))
+
+        def push(count):
+            body = b"".join(field(1, field(1, field(1, b"__name__") + field(2, b"m")) + field(1, field(1, b"a") + field(2, b"%d" % i)) + field(2, b"\x10\x01"))
+                            for i in range(count))
+            packed = varint(len(body)) + b"\xfc" + (len(body) - 1).to_bytes(4, "little") + body  # One literal of Snappy.
+            return post(port, "/api/v1/metrics/write", packed, {"Content-Type": "application/x-protobuf", "Content-Encoding": "snappy"})
+        self.assertIn(push(COUNT), (500, 503))
+        self.assertEqual(self.alloy.metric_sum("alloy_relabel_batches_refused_total"), 1)
+        self.assert_small_peak()
+        eventually(lambda: push(100) == 204, PATIENCE, "room for a small push")
 
     def push_streams(self, source, rest):
         port = free_port()
