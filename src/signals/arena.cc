@@ -71,12 +71,12 @@ size_t ArenaHeap::round_up(size_t bytes) {
 }
 
 std::byte* ArenaHeap::allocate(size_t bytes) {
-  bytes = round_up(bytes);
-  in_use_ += bytes;
-  ArenaMeter::count(bytes);
   // Rules can give each stream of a push a long label, which operator new doesn't see.
   if (bytes > small_units * Arena::unit && MemoryClaim::is_set())
     MemoryClaim::count(static_cast<int64_t>(bytes));
+  bytes = round_up(bytes);
+  in_use_ += bytes;
+  ArenaMeter::count(bytes);
   std::byte* const piece = find_piece(bytes);
   const size_t chunk = chunk_of(piece);
   if (chunk >= pieces_in_chunk_.size()) pieces_in_chunk_.resize(chunk + 1);
@@ -108,6 +108,8 @@ std::byte* ArenaHeap::find_piece(size_t bytes) {
 }
 
 void ArenaHeap::free(std::byte* piece, size_t bytes) {
+  if (bytes > small_units * Arena::unit && MemoryClaim::is_set())
+    MemoryClaim::count(-static_cast<int64_t>(bytes));
   bytes = round_up(bytes);
   in_use_ -= bytes;
   if (const size_t units = bytes / Arena::unit; units <= small_units) {
@@ -115,7 +117,6 @@ void ArenaHeap::free(std::byte* piece, size_t bytes) {
     free_[units] = piece;
     if (--pieces_in_chunk_[chunk_of(piece)] == 0) ++emptied_;
   } else {
-    if (MemoryClaim::is_set()) MemoryClaim::count(-static_cast<int64_t>(bytes));
     std::vector<std::byte*>& pieces = free_large_[bytes];
     const std::span<std::byte> pages = returned_pages(piece, bytes, pieces.size());
     pieces.push_back(piece);

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/clock.h"
 #include "base/memory/arena_meter.h"
 #include "signals/many_labels.h"
 
@@ -55,8 +54,7 @@ const Series* RelabelCache::find(const Series& series) {
     ++counts_.deletes;
   }
   ++counts_.misses;
-  return options_.stop.stop_requested() ? compute_while_stopping(entry, series)
-                                        : compute(entry, series);
+  return compute(entry, series);
 }
 
 bool RelabelCache::is_large(const Series& series) const {
@@ -64,22 +62,10 @@ bool RelabelCache::is_large(const Series& series) const {
   return entry != nullptr && entry->uid == series.uid() && entry->large_units > 0;
 }
 
-// Components still pass on what they hold at a stop, so only rules that are far slower than usual
-// are cut short.
-const Series* RelabelCache::compute_while_stopping(Entry& entry, const Series& series) {
-  constexpr Duration usual_time = std::chrono::microseconds(50);
-  constexpr Duration delay_max = 2s;
-  if (stop_delay_ > delay_max) return refuse("shutdown");
-  const SteadyTime began = real_clock().steady();
-  const Series* const result = compute(entry, series);
-  stop_delay_ += real_clock().steady() - began - usual_time;
-  return result;
-}
-
-const Series* RelabelCache::refuse(std::string_view reason) {
+const Series* RelabelCache::refuse(Entry& entry) {
+  drop(entry);
   ++counts_.refusals;
   ++batch_.refusals;
-  batch_.refusal = reason;
   return nullptr;
 }
 
@@ -126,18 +112,14 @@ const Series* RelabelCache::compute(Entry& entry, const Series& series) {
   if (builder_.labels().empty() && unlabelled_ == Unlabelled::dropped) return nullptr;
   const size_t result_bytes = label_bytes(builder_.labels());
   // Interning each of the remaining series only to refuse it would take long.
-  if (batch_.refusal == "memory" && result_bytes > label_bytes(labels_) + usual_bytes) {
-    drop(entry);
-    return refuse("memory");
-  }
+  const bool may_refuse = options_.when_short == WhenShort::refuse && !batch_.is_spared;
+  if (may_refuse && batch_.refusals > 0 && result_bytes > label_bytes(labels_) + usual_bytes)
+    return refuse(entry);
   const ArenaMeter meter;
   SeriesRef result = store_.intern(builder_.labels());
   const uint64_t bytes = meter.bytes();
   const bool fits = has_room(bytes);
-  if (!fits && options_.when_short == WhenShort::refuse) {
-    drop(entry);
-    return refuse("memory");
-  }
+  if (!fits && may_refuse) return refuse(entry);
   const bool is_passing = !fits || result_bytes > cached_label_bytes_max;
   if (is_passing) passing_slots_.push_back(series.slot());
   batch_.passing_bytes += is_passing ? bytes : 0;
@@ -153,10 +135,14 @@ const Series* RelabelCache::compute(Entry& entry, const Series& series) {
 
 RelabelCache::BatchEnd RelabelCache::end_batch() {
   const Batch batch = std::exchange(batch_, {});
-  BatchEnd end{.passing = {}, .refusal = batch.refusal};
+  BatchEnd end;
   if (batch.refusals > 0) {
+    const std::string problem = "the relabelled series don't fit below the memory limit";
+    // A batch that takes most of the memory in use would be refused at every attempt.
+    end.room = batch.taken_bytes > batch.used_bytes / 2 ? std::unexpected(Error::too_large(problem))
+                                                        : fail(problem, ErrorKind::full);
     options_.logger.warn("relabelling refuses new series",
-                         {{"err", end.check().error()}, {"count", batch.refusals}});
+                         {{"err", problem}, {"count", batch.refusals}});
   }
   // These results don't wait for release_forgotten(), which overlapping batches can put off.
   for (const uint32_t slot : passing_slots_) {
@@ -170,13 +156,6 @@ RelabelCache::BatchEnd RelabelCache::end_batch() {
   }
   passing_slots_.clear();
   return end;
-}
-
-Result<> RelabelCache::BatchEnd::check() const {
-  if (refusal.empty()) return {};
-  return fail(refusal == "memory" ? "the relabelled series don't fit below the memory limit"
-                                  : "relabelling takes too long while the program stops",
-              ErrorKind::full);
 }
 
 void RelabelCache::forget_large() {

@@ -1,16 +1,15 @@
 // Remembers what relabelling made of each series, by slot: a steady stream of samples is relabelled
 // by one array access a sample, however many series there are.
 //
-// Rules can make much of little, so the cache also holds its results to the memory limit, and ends
-// costly work when the program stops. docs/limits.md has the figures.
+// Rules can make much of little, so the cache also holds its results to the memory limit.
+// docs/limits.md has the figures.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <stop_token>
 #include <vector>
 
-#include "base/duration.h"
+#include "base/error.h"
 #include "base/log.h"
 #include "base/memory/memory_claim.h"
 #include "base/memory/slot_table.h"
@@ -42,7 +41,6 @@ class RelabelCache {
   };
   struct Options {
     Logger logger = {};
-    std::stop_token stop = {};  // The stop of the program.
     WhenShort when_short = WhenShort::refuse;
     const MemoryClaim::Process* process = &MemoryClaim::this_process();
   };
@@ -81,11 +79,10 @@ class RelabelCache {
   struct BatchEnd {
     // The results that aren't remembered. They stay valid while this list lives.
     std::vector<SeriesRef> passing;
-    std::string_view refusal;  // "memory" or "shutdown" if a series was refused, or else empty.
-
-    // Returns the error for a source that can offer the batch again.
-    Result<> check() const;
+    Result<> room;  // It fails if a series was refused.
   };
+  // While this is set, nothing is refused.
+  void spare(bool is_spared) { batch_.is_spared = is_spared; }
   // Ends a run of find() calls, and logs its refusals.
   [[nodiscard]] BatchEnd end_batch();
   // Tells whether the results that end_batch() would give up take more than a megabyte.
@@ -125,16 +122,15 @@ class RelabelCache {
     uint64_t bytes_until_look = 0;
     uint64_t used_bytes = 0;  // The program's memory at the last look.
     uint64_t refusals = 0;
-    std::string_view refusal;
+    bool is_spared = false;
   };
   // A result is large if it takes more than this beside the labels that other series have too.
   static constexpr uint64_t usual_bytes = 512;
 
   bool apply_rules();
   const Series* compute(Entry& entry, const Series& series);
-  const Series* compute_while_stopping(Entry& entry, const Series& series);
   bool has_room(uint64_t bytes);
-  const Series* refuse(std::string_view reason);
+  const Series* refuse(Entry& entry);
   void drop(Entry& entry);
 
   SeriesStore& store_;
@@ -149,8 +145,7 @@ class RelabelCache {
   Batch batch_;
   uint64_t large_units_ = 0;            // The sum of all entries and forgotten results.
   uint64_t forgotten_large_units_ = 0;  // The part of the forgotten results.
-  Duration stop_delay_{};  // How much longer than usual the rules have run since the stop.
-  uint16_t period_ = 0;    // Counts the calls of mark_unused(), and may wrap around.
+  uint16_t period_ = 0;                 // Counts the calls of mark_unused(), and may wrap around.
   size_t size_ = 0;
   Counts counts_;
   bool counts_rules_ = false;

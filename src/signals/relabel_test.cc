@@ -263,13 +263,13 @@ TEST_CASE("a cache only takes large results while memory has room") {
   CHECK((count_found() < 1000) == refuses);
   CHECK(cache.find(*all.front()) != nullptr);
   CHECK(cache.find(*store.intern(std::vector<Label>{{"a", "usual"}})) != nullptr);
-  CHECK(cache.end_batch().check().has_value() != refuses);
+  CHECK(cache.end_batch().room.has_value() != refuses);
   CHECK(cache.size() < 500);
   CHECK(store.size() < 1500);
 
   used = limit / 2;
   CHECK(count_found() == 1000);
-  CHECK(cache.end_batch().check().has_value());
+  CHECK(cache.end_batch().room.has_value());
   CHECK(cache.size() > 1000);
 }
 

@@ -38,8 +38,12 @@ class RelabelMemory(Story):
         self.assertLess(peak_bytes(self.alloy.child.pid), 2 * LIMIT)
 
     def test_series_without_room_are_counted_and_the_others_go_on(self):
-        self.start(self.scrape("prometheus.relabel.r", NOTE[:4000], 100_000) + f'prometheus.relabel "r" {{\nforward_to = []\nrule {{\n{JOIN}}}\n}}\n')
+        self.start(self.scrape("prometheus.relabel.r", NOTE[:4000], 100_000)
+                   + f'prometheus.relabel "r" {{\nforward_to = [prometheus.relabel.up.receiver]\nrule {{\n{JOIN}}}\n}}\n'
+                   'prometheus.relabel "up" {\nforward_to = []\nrule {\naction = "keep"\nsource_labels = ["__name__"]\nregex = "up"\n}\n}\n')
         self.await_sum("alloy_relabel_samples_shed_total", 1)
+        eventually(lambda: any(value > 0 for series, value in self.alloy.metrics().items()
+                               if series.startswith("alloy_prometheus_relabel_metrics_written") and "relabel.up" in series), PATIENCE, "up to go on")
         self.await_sum("alloy_prometheus_relabel_cache_hits", 1)
         self.assert_small_peak()
         self.assertRegex(self.alloy.log(), r"relabelling refuses new series.*prometheus.relabel.r.*memory limit")
@@ -51,7 +55,7 @@ class RelabelMemory(Story):
         self.assert_small_peak()
         self.assertNotRegex(self.alloy.log(), "relabelling refuses")
 
-    def test_a_push_of_series_without_room_is_refused_for_a_retry(self):
+    def test_a_push_of_series_that_can_never_fit_is_refused(self):
         port = free_port()
         self.start(f'prometheus.receive_http "a" {{\nhttp {{\nlisten_address = "127.0.0.1"\nlisten_port = {port}\n}}\n'
                    f'grpc {{\nlisten_address = "127.0.0.1"\nlisten_port = {free_port()}\n}}\nforward_to = [prometheus.relabel.r.receiver]\n}}\n'
@@ -63,7 +67,7 @@ class RelabelMemory(Story):
                             for i in range(count))
             packed = varint(len(body)) + b"\xfc" + (len(body) - 1).to_bytes(4, "little") + body  # One literal of Snappy.
             return post(port, "/api/v1/metrics/write", packed, {"Content-Type": "application/x-protobuf", "Content-Encoding": "snappy"})
-        self.assertIn(push(COUNT), (500, 503))
+        self.assertEqual(push(COUNT), 413)
         self.assertEqual(self.alloy.metric_sum("alloy_relabel_batches_refused_total"), 1)
         self.assert_small_peak()
         eventually(lambda: push(100) == 204, PATIENCE, "room for a small push")
@@ -91,12 +95,6 @@ class RelabelMemory(Story):
         self.assertIn(push(COUNT), (413, 503))
         self.assert_small_peak()
         eventually(lambda: push(10) == 204, PATIENCE, "room for a small push")
-
-    def test_costly_rules_do_not_spoil_the_stop(self):
-        rules = "".join(f'rule {{\naction = "labelmap"\nregex = "(.+)"\nreplacement = "${{1}}_{i}"\n}}\n' for i in range(10))
-        self.start(self.scrape("prometheus.relabel.r", "x", 200_000) + f'prometheus.relabel "r" {{\nforward_to = []\n{rules}}}\n', "off")
-        eventually(lambda: "the rules multiply its labels" in self.alloy.log(), PATIENCE)
-        self.assertEqual(self.alloy.stop(PATIENCE), 0)
 
 
 if __name__ == "__main__":

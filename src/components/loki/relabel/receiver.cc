@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "base/memory/memory_share.h"
-#include "component/load_stop.h"
 #include "signals/pass_part.h"
 
 namespace alloy::loki::relabel {
@@ -34,9 +33,7 @@ Receiver::Receiver(SeriesStore& store, const Options& component)
       misses_(
           component.metrics.counter("loki_relabel_cache_misses", "Total number of cache misses")),
       size_(component.metrics.gauge("loki_relabel_cache_size", "Total size of relabel cache")),
-      cache_(store, {.logger = component.logger,
-                     .stop = LoadStop::of(component.services),
-                     .when_short = RelabelCache::WhenShort::forget}) {}
+      cache_(store, {.when_short = RelabelCache::WhenShort::forget}) {}
 
 void Receiver::configure(RelabelRulesPointer rules, std::vector<LogsReceiverPointer> forward_to,
                          size_t cache_size_max) {
@@ -111,11 +108,8 @@ Result<> Receiver::relabel_part(const LogBatch& rest,
     limit_cache();
     size_.set(static_cast<double>(cache_.size()));
   }
-  Result<> result = end.check();
-  if (result) {
-    result = send({.entries = *entries, .delivery = rest.delivery, .read_at_ns = rest.read_at_ns},
-                  count);
-  }
+  Result<> result =
+      send({.entries = *entries, .delivery = rest.delivery, .read_at_ns = rest.read_at_ns}, count);
   const MutexLock lock(mutex_);
   if (--in_flight_ == 0) cache_.release_forgotten();
   free_.push_back(std::move(entries));

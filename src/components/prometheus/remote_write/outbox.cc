@@ -141,7 +141,7 @@ class Outbox::Lane final : public outgoing::OpenRequest {
 Outbox::Outbox(Options options, EncodingSettings settings)
     : outgoing::Outbox({.log = std::move(options.log),
                         .clock = options.clock,
-                        .logger = options.logger,
+                        .logger = std::move(options.logger),
                         .files = options.files,
                         .capacity = capacity_for(settings.samples_max),
                         .wait_max = settings.batch_deadline}),
@@ -151,9 +151,7 @@ Outbox::Outbox(Options options, EncodingSettings settings)
                   (settings_.relabel_rules && !settings_.relabel_rules->empty())),
       encoded_runs_(encoded_runs_kept, options.clock),
       series_runs_(run_size(settings_)),
-      cache_(options.store, {.logger = options.logger,
-                             .stop = options.stop,
-                             .when_short = RelabelCache::WhenShort::forget}) {
+      cache_(options.store, {.when_short = RelabelCache::WhenShort::forget}) {
   std::vector<Label> extra;
   for (const auto& [name, value] : settings_.external_labels) extra.push_back({name, value});
   cache_.reset(settings_.relabel_rules, LabelSet(std::move(extra)), RelabelCache::Unlabelled::kept);
@@ -308,7 +306,6 @@ void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
                     is_v2 && settings_.send_exemplars ? BatchExtras::Exemplars::attached
                                                       : BatchExtras::Exemplars::ignored);
     }
-    const uint64_t refusals = cache_.counts().refusals;
     if (encoded != nullptr) {
       write_runs(batch.samples, *encoded);
     } else {
@@ -317,8 +314,6 @@ void Outbox::write_batch(const MetricBatch& batch, Encoded* encoded) {
     add_histograms(batch);
     add_exemplars(batch);
     release_results();
-    if (batch.delivery && cache_.counts().refusals > refusals)
-      batch.delivery->fail({.message = "the program stops"});
   });
 }
 
@@ -388,7 +383,6 @@ void Outbox::write_run(SeriesRun& run, std::span<const Sample> samples, const En
 
 void Outbox::write_each(SeriesRun& run, std::span<const Sample> samples) {
   SentSeries sent(store_);
-  const uint64_t refusals = cache_.counts().refusals;
   bool keeps_results = transforms_;  // The cache couldn't free large results that a run keeps.
   for (size_t i = 0; i < samples.size(); ++i) {
     const Sample& sample = samples[i];
@@ -400,7 +394,6 @@ void Outbox::write_each(SeriesRun& run, std::span<const Sample> samples) {
     write(samples_count, sample, *series, nobody_,
           {.metadata = run_metadata_.empty() ? nullptr : run_metadata_[i]});
   }
-  keeps_results = keeps_results && cache_.counts().refusals == refusals;
   run.sent = keeps_results ? std::move(sent) : SentSeries();
   if (transforms_ && !keeps_results) run.unpack();
 }

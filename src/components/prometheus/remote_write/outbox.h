@@ -27,7 +27,6 @@ class Outbox final : public outgoing::Outbox {
     Clock& clock;
     Logger logger;
     queue::FileSystem* files = &queue::real_file_system();
-    StopToken stop = {};  // The stop of the program.
   };
   // Counts data that never became part of a request.
   struct Dropped {

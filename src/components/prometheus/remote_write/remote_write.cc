@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "component/component.h"
-#include "component/load_stop.h"
 #include "components/prometheus/remote_write/arguments.h"
 #include "components/prometheus/remote_write/encoding/request_reader.h"
 #include "components/prometheus/remote_write/endpoint.h"
@@ -206,12 +205,10 @@ Logger RemoteWrite::logger_of(const EndpointPlan& plan) const {
 
 std::shared_ptr<Outbox> RemoteWrite::make_outbox(const EndpointPlan& plan,
                                                  std::shared_ptr<queue::Log> log) {
-  return std::make_shared<Outbox>(Outbox::Options{.log = std::move(log),
-                                                  .store = series_,
-                                                  .clock = clock(),
-                                                  .logger = logger(),
-                                                  .stop = LoadStop::of(options().services)},
-                                  plan.settings);
+  return std::make_shared<Outbox>(
+      Outbox::Options{
+          .log = std::move(log), .store = series_, .clock = clock(), .logger = logger()},
+      plan.settings);
 }
 
 void RemoteWrite::fill_in(Arguments& arguments) const {

@@ -1,13 +1,12 @@
 #include "components/prometheus/shared/mapped_batch.h"
 
-#include "component/load_stop.h"
+#include <algorithm>
 
 namespace alloy::prometheus {
 
 template <class Item>
 void MappedBatch::map_items(std::span<const Item> items, RelabelCache& cache,
                             std::vector<Item>& out) {
-  out.clear();
   for (const Item& item : items) {
     const Series* const series = cache.find(*item.series);
     if (series == nullptr && cache.counts().refusals > refusals_max_) return;
@@ -19,10 +18,20 @@ void MappedBatch::map_items(std::span<const Item> items, RelabelCache& cache,
 
 RelabelCache::Counts MappedBatch::assign(const MetricBatch& batch, RelabelCache& cache) {
   changes_.clear();
+  samples_.clear();
+  histograms_.clear();
+  exemplars_.clear();
+  created_.clear();
+  metadata_.clear();
   const uint64_t refusals_before = cache.counts().refusals;
   refusals_max_ = batch.delivery ? refusals_before : UINT64_MAX;
-  map_items(batch.samples, cache, samples_);
+  const size_t reports = std::min(current_batch_facts().reports.size(), batch.samples.size());
+  map_items(batch.samples.first(batch.samples.size() - reports), cache, samples_);
   map_items(batch.histograms, cache, histograms_);
+  // A scrape ends with `up` and its other reports, without which alerts would miss the target.
+  cache.spare(true);
+  map_items(batch.samples.last(reports), cache, samples_);
+  cache.spare(false);
   const RelabelCache::Counts counts = cache.counts();
   refused_ = counts.refusals - refusals_before;
   map_items(batch.exemplars, cache, exemplars_);
@@ -38,7 +47,7 @@ RelabelCache::Counts MappedBatch::assign(const MetricBatch& batch, RelabelCache&
 
 MappingRelay::MappingRelay(const Options& component, SeriesStore& store)
     : SamplesRelay(component),
-      cache_(store, {.logger = component.logger, .stop = LoadStop::of(component.services)}),
+      cache_(store, {.logger = component.logger}),
       metrics_(component.metrics) {}
 
 void MappingRelay::forget_unused() {
@@ -60,12 +69,12 @@ Result<> MappingRelay::take(const MetricBatch& batch) {
     ++in_flight_;
     map(batch, *mapped);
     end = cache_.end_batch();
-    if (batch.delivery) result = end.check();
+    if (batch.delivery) result = end.room;
     // The next attempt gets the room of earlier batches, whose series may never come again.
     if (!result) cache_.forget_large();
     note_cache_size();
   }
-  if (!end.refusal.empty()) count_refusal(batch, *mapped, end.refusal);
+  if (!end.room) count_refusal(batch, *mapped);
   MetricBatch out = mapped->batch();
   out.delivery = batch.delivery;
   if (result && passes_on(out)) {
@@ -80,19 +89,17 @@ Result<> MappingRelay::take(const MetricBatch& batch) {
 }
 
 // These metrics only appear after a refusal, since Grafana Alloy doesn't have them.
-void MappingRelay::count_refusal(const MetricBatch& batch, const MappedBatch& mapped,
-                                 std::string_view reason) {
+void MappingRelay::count_refusal(const MetricBatch& batch, const MappedBatch& mapped) {
   if (batch.delivery) {
     metrics_
         .counter("alloy_relabel_batches_refused_total",
-                 "Batches that went back to their source, because new series were refused.",
-                 {{"reason", std::string(reason)}})
+                 "Batches that went back to their source, because new series were refused.")
         .add();
   } else {
     metrics_
         .counter("alloy_relabel_samples_shed_total",
                  "Samples of refused new series, from sources that can't wait.",
-                 flow::lost(flow::metrics), {{"reason", std::string(reason)}})
+                 flow::lost(flow::metrics), {{"reason", "memory"}})
         .add(static_cast<double>(mapped.refused()));
   }
 }

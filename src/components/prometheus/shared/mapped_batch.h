@@ -71,7 +71,7 @@ class MappingRelay : public outgoing::SamplesRelay {
 
  private:
   Result<> take(const MetricBatch& batch) final;
-  void count_refusal(const MetricBatch& batch, const MappedBatch& mapped, std::string_view reason);
+  void count_refusal(const MetricBatch& batch, const MappedBatch& mapped);
 
   MetricRegistry& metrics_;
   size_t in_flight_ GUARDED_BY(mutex_) = 0;  // Batches in progress, which pin cached series.

@@ -223,7 +223,7 @@ Task<> SourceJournal::run(StopToken stop) {
 Task<bool> SourceJournal::follow(std::shared_ptr<JournalReader> reader,
                                  std::shared_ptr<const Arguments> arguments, StopToken stop) {
   Result<std::vector<JournalEntry>> entries;
-  while (!stop.stop_requested() && (arguments == arguments_ || !entries->empty())) {
+  while (!stop.stop_requested() && arguments == arguments_) {
     if (entries->empty()) {
       entries = co_await run_blocking(options().executor.blocking(),
                                       [reader] { return reader->read(entries_a_batch); });
