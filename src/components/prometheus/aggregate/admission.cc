@@ -65,8 +65,10 @@ bool Aggregator::admits_result(const Rule& rule, uint64_t gathering_id) {
 }
 
 // Each sample for another node repeats the labels of its result, and is copied into a message.
-bool Aggregator::admits_sample_for_others() {
-  return !is_memory_limited() || for_others_.size() < memory_->limit() / 8 ||
+// The end of a series gets more room, since its owner would go on counting it.
+bool Aggregator::admits_sample_for_others(const Reading& sample) {
+  const uint64_t parts = std::isnan(sample.value) ? 2 : 8;
+  return !is_memory_limited() || for_others_.size() < memory_->limit() / parts ||
          2 * for_others_.size() < memory_->room();
 }
 

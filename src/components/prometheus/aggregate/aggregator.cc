@@ -394,7 +394,7 @@ Counted Aggregator::count_or_keep(InputNumber input, Reading sample, const Bucke
                                   Replica replica) {
   Group& group = table_.group_of(input);
   if (group.is_here) return count_here(input, sample, histogram, replica);
-  if (!admits_sample_for_others()) return Counted::refused;
+  if (!admits_sample_for_others(sample)) return Counted::refused;
   if (histogram != nullptr) group.take_form_of(*histogram);
   group.step_ms = std::max(group.step_ms, uint32_t{sample.step_ms});
   sample.arrived_s = static_cast<uint32_t>(now_ms_ / 1000);

@@ -278,7 +278,7 @@ class Aggregator final : public outgoing::SamplesRelay {
   }
   void admit_in_order(const MetricBatch& batch, const Scrape& scrape) REQUIRES(mutex_);
   bool admits_result(const Rule& rule, uint64_t gathering_id) REQUIRES(mutex_);
-  bool admits_sample_for_others() REQUIRES(mutex_);
+  bool admits_sample_for_others(const Reading& sample) REQUIRES(mutex_);
   bool admits_buckets(InputNumber input, const Buckets& histogram) REQUIRES(mutex_);
   bool admits_input(uint64_t gathering_id = 0) REQUIRES(mutex_);
   Place find(const Series& series) REQUIRES(mutex_);
