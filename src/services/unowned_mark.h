@@ -15,13 +15,12 @@ inline bool is_late_module(std::string_view name) {
   return name == "remotecfg" || name.starts_with("foreach_");
 }
 
-// Tells whether two folders are in items of one foreach. While one of these items runs, the
-// collection has come, so the other isn't merely late.
-inline bool are_in_one_foreach(std::string_view folder, std::string_view other) {
+// Returns the beginning that the folders in all items of a foreach share, or nothing for a folder
+// outside. While one item runs, the collection has come, so a missing one isn't merely late.
+inline std::string_view foreach_prefix_of(std::string_view folder) {
   constexpr std::string_view item_mark = "/foreach_";
   const size_t item = folder.find(item_mark, folder.find("foreach."));
-  return item != std::string_view::npos &&
-         other.starts_with(folder.substr(0, item + item_mark.size()));
+  return item == std::string_view::npos ? "" : folder.substr(0, item + item_mark.size());
 }
 
 }  // namespace alloy

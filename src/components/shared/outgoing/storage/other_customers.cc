@@ -48,9 +48,9 @@ bool was_of_another(const QueueContext& context, const QueuePlace& place, const 
   bool is_found = context.stored->has_former_owner(place, heir);
   std::vector<std::string> relatives = context.stored->relatives_of(place.component);
   // An item of another foreach that isn't running may only be late, and may still own its address.
-  for (std::string& relative : context.stored->relatives_across_items(place.component))
-    if (is_new_token || are_in_one_foreach(relative, place.component))
-      relatives.push_back(std::move(relative));
+  if (const auto own = foreach_prefix_of(place.component); is_new_token || !own.empty())
+    for (std::string& relative : context.stored->relatives_across_items(place.component))
+      if (is_new_token || relative.starts_with(own)) relatives.push_back(std::move(relative));
   for (std::string& relative : relatives) {
     if (relative.starts_with(place.component + std::string(removed_output_mark))) continue;
     // A backend may legitimately move to an address that a component stopped using earlier.

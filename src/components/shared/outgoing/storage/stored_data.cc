@@ -192,8 +192,11 @@ void StoredData::note_logins_of_removed_writers() {
       continue;
     lock.unlock();
     std::vector<std::string> relatives = relatives_of(place.component);
-    for (std::string& relative : relatives_across_items(place.component))
-      if (are_in_one_foreach(relative, place.component)) relatives.push_back(std::move(relative));
+    const std::string own(foreach_prefix_of(place.component));
+    if (!own.empty() &&
+        families.insert(own + without_items(family_of(place.component)) + place.inner).second)
+      for (std::string& relative : relatives_across_items(place.component))
+        if (relative.starts_with(own)) relatives.push_back(std::move(relative));
     for (const std::string& relative : relatives)
       if (was_in_last_run(relative)) folders.insert(QueuePlace{relative, place.inner}.own());
   }
