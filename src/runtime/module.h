@@ -173,6 +173,7 @@ class Module final : public NodeOwner, public std::enable_shared_from_this<Modul
   Task<> stop_leaving_sources(const UpdateOrder* order);
   Task<> stop_moving_servers(StructurePointer next, const UpdateOrder* order);
   Task<std::set<uint32_t>> find_redirected(StructurePointer next, const UpdateOrder* order);
+  Task<bool> moves_inner_ports(StructurePointer present, uint32_t index);
   Task<NodeForecast> add_to(PortForecast* forecast, StructurePointer next, uint32_t index);
   Task<> stop_senders_of(StructurePointer next, NodePointer module);
   Task<> stop_keeping_ports(std::vector<uint32_t> sources);

@@ -142,8 +142,11 @@ Task<> Module::evaluate_again(std::shared_ptr<Module> self, StructurePointer str
     const SteadyTime began = clock.steady();
     self->metrics_.dependencies_wait_seconds.observe(seconds(began - self->requested_at(*node)));
     Span span = self->start_span("EvaluateNode", nullptr);
-    const Outcome outcome =
-        co_await self->evaluate(structure, index, Occasion::change, Extent::one_node);
+    Outcome outcome;
+    if (co_await self->moves_inner_ports(structure, index))
+      self->request_evaluation_of_all();
+    else
+      outcome = co_await self->evaluate(structure, index, Occasion::change, Extent::one_node);
     co_await self->end_inner_loads(node);
     end_span(std::move(span), *node, outcome);
     const Duration duration = clock.steady() - began;

@@ -1,4 +1,5 @@
 // Stops the listeners that give up ports, before their pipelines change.
+#include "base/contains.h"
 #include "net/socket/served_ports.h"
 #include "runtime/module.h"
 #include "runtime/nodes/component_node.h"
@@ -77,6 +78,16 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
   }
   co_await stop_and_discard(structure(), std::move(own));
   co_await inner.join();
+}
+
+// Tells whether new values make a listener inside the node give up a port. Another one may want it,
+// so the change needs the order of a load.
+Task<bool> Module::moves_inner_ports(StructurePointer present, uint32_t index) {
+  const Node& node = *present->members[index].node;
+  if (!is_module_node(node) || !has_listener(node)) co_return false;
+  PortForecast forecast(environment_.options);
+  const NodeForecast found = co_await add_to(&forecast, present, index);
+  co_return !found.moves.empty() && contains(find_outdated(*present), index);
 }
 
 // Returns the nodes whose data may be about to reach another destination.

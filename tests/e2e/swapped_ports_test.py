@@ -1,14 +1,15 @@
 """Listeners in modules get their ports from a list that changes without a reload."""
 import json
+import re
 import unittest
 
 from changing_hands_test import push
 from log_sink import LogSink
 from peers import Alloy, Story, eventually, free_port
-from safe_changes_test import KEEP, api, writer
+from safe_changes_test import KEEP, api, is_open, writer
 
 LISTENER = api('to_number(SITE["port"])').replace("loki.write.out.receiver", "OUTPUTS[SITE.name]")
-OUTPUTS = "{red = loki.write.red.receiver, blue = loki.write.blue.receiver}"
+OUTPUTS = "{red = loki.write.red.receiver, blue = loki.write.blue.receiver, green = loki.write.red.receiver}"
 FOREACH = ('foreach "each" {\ncollection = LIST\nvar = "site"\nid = "name"\ntemplate {\n'
            + LISTENER.replace("SITE", "site").replace("OUTPUTS", OUTPUTS) + "}\n}\n")
 MODULES = ('declare "door" {\nargument "site" { }\nargument "to" { }\n'
@@ -43,16 +44,26 @@ class SwappedPorts(Story):
                      "[for group in encoding.from_json(local.file.sites.content) : group.labels]"),
             "discovery": (f'discovery.file "sites" {{ files = ["{self.file}"] }}\n', "discovery.file.sites.targets")}[source]
         writers = "".join(writer([sink.url], name) for name, sink in self.sinks.items())
-        self.enter(Alloy(self.folder, reader + writers + users.replace("LIST", sites), [*flags, "--stability.level=experimental"]))
+        self.alloy = self.enter(Alloy(self.folder, reader + writers + users.replace("LIST", sites), [*flags, "--stability.level=experimental"]))
         eventually(lambda: self.reaches(first, "red") and self.reaches(second, "blue"))
         self.write_list({"red": second, "blue": first})
         eventually(lambda: self.reaches(first, "blue") and self.reaches(second, "red"))
+        return {"red": second, "blue": first}
 
     def test_items_of_a_foreach_by_a_text(self):
         self.swap(FOREACH, "text")
 
     def test_items_of_a_foreach_by_a_discovery(self):
         self.swap(FOREACH, "discovery", KEEP)
+
+    def test_a_new_item_does_not_evaluate_the_whole_configuration(self):
+        ports = self.swap(FOREACH, "discovery") | {"green": free_port()}
+        whole_evaluations = lambda: len(re.findall('starting complete graph evaluation.*controller_id=""', self.alloy.log()))
+        before = whole_evaluations()
+        self.assertGreater(before, 0)
+        self.write_list(ports)
+        eventually(lambda: is_open(ports["green"]))
+        self.assertEqual(whole_evaluations(), before)
 
     def test_instances_of_a_module_by_a_text(self):
         self.swap(MODULES, "text")

@@ -362,6 +362,8 @@ bool is_listener(const Node& node) {
   return built_in != nullptr && listens(built_in->type());
 }
 
+bool has_listener(const Node& node) { return has_node(node, is_listener); }
+
 bool has_source(const Node& node) {
   return has_node(node, [](const Node& each) {
     const auto* const built_in = dynamic_cast<const ComponentNode*>(&each);
@@ -404,10 +406,8 @@ bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes)
     const uint32_t at = nodes.back();
     nodes.pop_back();
     const Node& node = *structure.members[at].node;
-    const bool serves = has_node(node, is_listener);
-    if (serves && kind_of(node.name()) == BlockKind::foreach) return true;
-    if (serves) ++servers;
-    if (serves || may_take_telemetry(node)) ++to_order;
+    if (is_listener(node)) ++servers;
+    if (is_listener(node) || may_take_telemetry(node)) ++to_order;
     if (may_take_telemetry(node)) {
       takers.push_back(at);
       continue;

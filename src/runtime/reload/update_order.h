@@ -45,7 +45,7 @@ struct UpdateOrder {
 UpdateOrder order_updates(const Structure* previous, const Structure& next,
                           const std::vector<uint32_t>& outdated = {});
 // Tells whether new values for these nodes reach a server, and also another server or a component
-// that takes telemetry. A foreach with servers is enough, since its items may swap their ports.
+// that takes telemetry. A server in a module only counts together with its own outputs.
 bool needs_update_order(const Structure& structure, std::vector<uint32_t> nodes);
 // Returns the nodes that depend on any node in `open`, directly or indirectly.
 std::set<uint32_t> users_of(const Structure& structure, std::vector<uint32_t> open);
@@ -73,6 +73,8 @@ Senders find_senders(const Structure& previous, const Structure& next, const Nod
 // A custom component may contain any component, so it is assumed to take telemetry.
 bool may_take_telemetry(const Node& node);
 bool is_listener(const Node& node);
+// Tells whether the node is a listener, or has one in its modules.
+bool has_listener(const Node& node);
 // Tells whether the node is a source, or has one in its modules.
 bool has_source(const Node& node);
 
