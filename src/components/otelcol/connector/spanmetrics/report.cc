@@ -86,6 +86,7 @@ void Report::add_metric(std::string_view name, SeriesMap<Kind>& series, const Sc
 void Report::add_point(CountSeries& series, const Lazy<Metric>& metric) {
   const bool is_first =
       !std::exchange(series.was_sent, true) && !arguments_.is_delta() && !options_.is_last;
+  series.owes_count = is_first;
   const Lazy<otlp::NumberDataPoint> point(*series.attributes, scratch_);
   point.edit().start_time_unix_nano = series.start;
   point.edit().time_unix_nano = std::max(series.start, options_.time_unix_nano);

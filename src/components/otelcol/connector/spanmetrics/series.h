@@ -1,6 +1,7 @@
 // Holds what otelcol.connector.spanmetrics has counted and measured so far.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -23,6 +24,7 @@ struct Series {
   std::unique_ptr<std::vector<std::string>> exemplars;  // The encoded exemplars, or null.
   bool is_overflow = false;                             // Sums up all series beyond the limit.
   bool was_sent = false;
+  bool owes_count = false;  // Only the 0 with which a total begins has been sent.
   SteadyTime seen;
 };
 struct CountSeries : Series {
@@ -65,5 +67,28 @@ struct ResourceMetrics {
 using Resources = std::map<otlp::Digest, ResourceMetrics>;
 // The key is the sender, from Processor::sender_of().
 using ResourcesBySender = std::map<std::string, Resources>;
+
+// Ends what has had no spans for long. It follows a flush, so that no count goes unsent.
+struct Expiry {
+  SteadyTime flush_began;
+  Duration of_resources;  // Zero means never, here and below.
+  Duration of_series;
+
+  void forget_old(Resources& resources) const {
+    const auto owes = [](const auto& series) { return series.second.owes_count; };
+    std::erase_if(resources, [&](const auto& each) {
+      const ResourceMetrics& metrics = each.second;
+      return is_old(metrics.seen, of_resources) && std::ranges::none_of(metrics.calls, owes) &&
+             std::ranges::none_of(metrics.events, owes);
+    });
+    if (of_series <= Duration::zero()) return;
+    for (auto& [key, metrics] : resources)
+      metrics.erase_series_if(
+          [&](const auto& each) { return is_old(each.second.seen, of_series) && !owes(each); });
+  }
+  bool is_old(SteadyTime seen, Duration age) const {
+    return age > Duration::zero() && flush_began - seen >= age;
+  }
+};
 
 }  // namespace alloy::otelcol::spanmetrics

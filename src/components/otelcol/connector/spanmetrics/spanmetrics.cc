@@ -390,7 +390,8 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     send_retired();  // The update that retired the series may also change the tenant.
     MutexLock lock(mutex_);
     known_resources_.clear();
-    forget_old();
+    const Expiry expiry{options().clock.steady(), arguments_.metrics_expiration,
+                        arguments_.series_expiration};
     const bool ends_series = arguments_.is_delta() || kind == Flush::last;
     ResourcesBySender ended;
     if (ends_series) {
@@ -412,6 +413,7 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     }
     if (arguments_.is_delta()) return;
     known_resources_.clear();
+    for (auto& [sender, resources] : flushed) expiry.forget_old(resources);
     evict_surplus(flushed);
     count_sizes();
   }
@@ -422,20 +424,6 @@ class SpanMetrics final : public FlushingProcessor<Arguments> {
     return Report(arguments, {.time_unix_nano = unix_nano(),
                               .points_max = std::max(batch_points_min, series / batches_max),
                               .is_last = kind == Flush::last});
-  }
-
-  void forget_old() REQUIRES(mutex_) {
-    const SteadyTime now = options().clock.steady();
-    const auto older_than = [now](Duration expiration) {
-      return [=](const auto& each) { return now - each.second.seen > expiration; };
-    };
-    for (auto& [sender, resources] : resources_) {
-      if (arguments_.metrics_expiration > 0s)
-        std::erase_if(resources, older_than(arguments_.metrics_expiration));
-      if (arguments_.series_expiration <= 0s) continue;
-      for (auto& [key, metrics] : resources)
-        metrics.erase_series_if(older_than(arguments_.series_expiration));
-    }
   }
 
   void count_sizes() REQUIRES(mutex_) {

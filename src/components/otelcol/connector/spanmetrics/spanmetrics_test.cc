@@ -166,29 +166,28 @@ TEST_CASE("otelcol.connector.spanmetrics counts the series of a resource that ha
   CHECK(metrics.consumer().items() == 4);
 }
 
-TEST_CASE("otelcol.connector.spanmetrics begins an expired series anew") {
-  TestProcessor metrics(otelcol_connector_spanmetrics, R"(
-    metrics_flush_interval = "10s"
-    series_expiration      = "5s"
-    histogram {
-      disable = true
-      explicit {}
-    })");
+TEST_CASE("otelcol.connector.spanmetrics sends a count before it expires, and then begins anew") {
+  std::string arguments = "metrics_flush_interval = \"10s\"\n";
+  SUBCASE("with its series") { arguments += "series_expiration = \"5s\""; }
+  SUBCASE("with its resource") { arguments += "metrics_expiration = \"5s\""; }
+  TestProcessor metrics(otelcol_connector_spanmetrics,
+                        arguments + "\nhistogram {\n disable = true\n explicit {}\n}");
   ComponentHarness& harness = metrics.harness();
   harness.start();
-  REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+  const auto next_flush = [&] {
+    REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+    harness.clock().advance(10s);
+    std::string passed;
+    REQUIRE(harness.wait_until([&] { return !(passed += metrics.passed()).empty(); }));
+    REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
+    return passed;
+  };
   metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"old"},{"name":"old"})"));
-  harness.clock().advance(8s);
-  metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"new"})"));
-  harness.clock().advance(2s);
-  std::string passed;
-  REQUIRE(harness.wait_until([&] { return !(passed += metrics.passed()).empty(); }));
-  CHECK(!passed.contains("old"));
+  CHECK(next_flush().contains(R"("asInt":"0")"));
+  CHECK(next_flush().contains(R"("asInt":"2")"));
   metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"old"})"));
   harness.stop();
-  passed = metrics.passed();
-  CHECK(passed.contains("old"));
-  CHECK(!passed.contains(R"("asInt":"3")"));
+  CHECK(metrics.passed().contains(R"("asInt":"1")"));
 }
 
 constexpr std::string_view only_delta_calls = R"(
@@ -259,7 +258,6 @@ TEST_CASE("otelcol.connector.spanmetrics begins anew with a resource that has go
   std::string arguments = "histogram {\n disable = true\n explicit {}\n}\n";
   bool is_reloaded = false;
   SUBCASE("with its deltas") { arguments += "aggregation_temporality = \"DELTA\""; }
-  SUBCASE("by its age") { arguments += "metrics_expiration = \"30s\""; }
   SUBCASE("for another one") { arguments += "resource_metrics_cache_size = 1"; }
   SUBCASE("in a reload") { is_reloaded = true; }
   TestProcessor metrics(otelcol_connector_spanmetrics, arguments);
