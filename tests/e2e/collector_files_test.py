@@ -499,6 +499,14 @@ service: {{pipelines: {{logs: {{receivers: [otlp], exporters: [clickhouse]}}}}}}
         eventually(lambda: "Alloy is running" in self.collector.log())
         self.assertEqual(self.collector.stop(), 0)
 
+    def test_other_spellings_of_the_collector_are_valid(self):
+        receivers = ('  kafka: {error_backoff: {enabled: true, initial_interval: 1s}}\n'
+                     '  syslog: {protocol: RFC5424, tcp: {listen_address: "127.0.0.1:0"}}\n  otlp:')
+        text = (with_exporter("kafka: {producer: {required_acks: all}}").replace("  otlp:", receivers)
+                .replace("[otlp]", "[otlp, kafka, syslog]").replace("  batch:", "  redaction: {hash_function: SHA1}\n  batch:")
+                .replace("[batch]", "[redaction, batch]"))
+        self.assertEqual(self.validate("--strict", f"--config={self.write('c.yaml', text)}"), (0, ""))
+
     def test_it_listens_only_where_it_is_told_to(self):
         self.run_collector(SMALL.replace(":0", ":${env:PORT}"), NO_METRICS)
         process = pathlib.Path(f"/proc/{self.collector.child.pid}")

@@ -92,10 +92,7 @@ void reshape_faro(Settings settings) {
 // Verbosity levels are capitalised, as the Collector prints them.
 void reshape_debug(Settings settings) {
   settings.set_default("verbosity", "basic");
-  std::string& verbosity = settings.find("verbosity")->text;
-  // An invalid word keeps its case, or errors couldn't mask it as the value of a reference.
-  for (const std::string_view known : {"None", "Basic", "Normal", "Detailed"})
-    if (ascii::lower(verbosity) == ascii::lower(known)) verbosity = known;
+  accept_any_case(settings, "verbosity", {"None", "Basic", "Normal", "Detailed"});
 }
 
 // The debug exporter was called "logging" at first, and had a level instead of a verbosity.
@@ -143,6 +140,10 @@ void reshape_kafka_exporter(Settings settings) {
   });
   settings.if_given("metadata", [](Settings metadata) {
     metadata.if_given("retry", [](Settings retry) { retry.rename("max", "max_retries"); });
+  });
+  settings.if_given("producer", [](Settings producer) {
+    if (YamlNode* acks = producer.find("required_acks"); acks != nullptr && acks->text == "all")
+      *acks = {.kind = acks->kind, .text = "-1", .line = acks->line};
   });
   // The Collector selects these partitioners with an empty map.
   settings.if_given("record_partitioner", [](Settings partitioner) {

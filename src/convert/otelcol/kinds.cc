@@ -305,4 +305,12 @@ void reshape_sections(Settings exporter) {
     exporter.at("cookies").set_default("enabled", "true");
 }
 
+// An invalid word keeps its case, or errors couldn't mask it as the value of a reference.
+void accept_any_case(Settings settings, std::string_view name,
+                     std::initializer_list<std::string_view> words) {
+  YamlNode* const value = settings.find(name);
+  for (const std::string_view word : words)
+    if (value != nullptr && ascii::lower(value->text) == ascii::lower(word)) value->text = word;
+}
+
 }  // namespace alloy::convert::otelcol

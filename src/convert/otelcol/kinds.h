@@ -75,4 +75,8 @@ extern const std::span<const Kind> processor_kinds;
 extern const std::span<const Kind> exporter_kinds;
 extern const std::span<const Kind> connector_kinds;
 
+// Respells a setting that differs from one of the words only in its case.
+void accept_any_case(Settings settings, std::string_view name,
+                     std::initializer_list<std::string_view> words);
+
 }  // namespace alloy::convert::otelcol

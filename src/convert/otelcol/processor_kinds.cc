@@ -134,6 +134,10 @@ void reshape_kubernetes(Settings settings) {
   settings.if_given("exclude", [](Settings exclude) { exclude.rename("pods", "pod"); });
 }
 
+void reshape_redaction(Settings settings) {
+  accept_any_case(settings, "hash_function", {"md5", "sha1", "sha3", "hmac-sha256", "hmac-sha512"});
+}
+
 void reshape_detection(Settings settings) {
   constexpr Rename detectors[] = {{"k8snode", "kubernetes_node"},
                                   {"k8s_api", "kubernetes_node"},
@@ -244,7 +248,7 @@ constexpr Kind processors[] = {
      .reshape_further = prefer_limit_in_bytes},
     {Section::processor, "metricstarttime", "otelcol.processor.metric_start_time", "m"},
     {Section::processor, "probabilisticsampler", "otelcol.processor.probabilistic_sampler", "lt"},
-    {Section::processor, "redaction", "otelcol.processor.redaction", "mlt"},
+    {Section::processor, "redaction", "otelcol.processor.redaction", "mlt", reshape_redaction},
     {Section::processor, "span", "otelcol.processor.span", "t", reshape_matching},
     {.section = Section::processor,
      .type = "tailsampling",

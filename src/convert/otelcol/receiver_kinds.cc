@@ -38,7 +38,10 @@ void reshape_log_lines(Settings settings) {
   count_bytes(settings, "max_log_size");
 }
 
-void reshape_syslog(Settings settings) { settings.if_given("tcp", reshape_log_lines); }
+void reshape_syslog(Settings settings) {
+  settings.if_given("tcp", reshape_log_lines);
+  accept_any_case(settings, "protocol", {"rfc5424", "rfc3164", "none"});
+}
 
 // The Collector keeps a datagram whole, by a pattern that never matches.
 void keep_datagrams_whole(Settings settings) {

@@ -466,7 +466,8 @@ TEST_CASE("otelcol.receiver.kafka refuses what can't be") {
   CHECK(problem("logs { encoding = \"x\" }").contains("unrecognized logs encoding \"x\""));
   CHECK(problem("logs { exclude_topics = [\"x\"] }").contains("exclude_topics needs a topic"));
   CHECK(problem("logs { topics = [\"^(\"] }").contains("invalid topic pattern"));
-  CHECK(problem("error_backoff { enabled = true }").contains("multiplier must be greater than"));
+  CHECK(problem("error_backoff { enabled = true }") == "");
+  CHECK(problem("error_backoff {\nenabled = true\nmultiplier = -1\n}").contains("negative"));
 }
 
 TEST_CASE("the series of a topic go an hour after its last partition") {

@@ -75,7 +75,7 @@ outgoing::RetryPolicy retries_of(const BackoffArguments& backoff) {
     return {.backoff_min = 1s, .backoff_max = 30s, .backoff_growth = 2, .trial_max = 0s};
   return {.backoff_min = backoff.initial_interval,
           .backoff_max = std::max(backoff.initial_interval, backoff.max_interval),
-          .backoff_growth = backoff.multiplier,
+          .backoff_growth = std::max(backoff.multiplier, 1.0),
           .backoff_jitter = backoff.randomization_factor,
           .trial_max = backoff.max_elapsed_time};
 }
@@ -84,8 +84,8 @@ outgoing::RetryPolicy retries_of(const BackoffArguments& backoff) {
 
 Result<> Arguments::validate() const {
   TRY(check_strategies(*this));
-  if (error_backoff.enabled && error_backoff.multiplier <= 1) {
-    return fail("multiplier must be greater than 1.0", ErrorKind::invalid);
+  if (error_backoff.enabled && error_backoff.multiplier < 0) {
+    return fail("multiplier must not be negative", ErrorKind::invalid);
   }
   if (error_backoff.enabled &&
       (error_backoff.randomization_factor < 0 || error_backoff.randomization_factor > 1)) {
