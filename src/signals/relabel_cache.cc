@@ -138,9 +138,12 @@ RelabelCache::BatchEnd RelabelCache::end_batch() {
   BatchEnd end;
   if (batch.refusals > 0) {
     const std::string problem = "the relabelled series don't fit below the memory limit";
-    // A batch that takes most of the memory in use would be refused at every attempt.
-    end.room = batch.taken_bytes > batch.used_bytes / 2 ? std::unexpected(Error::too_large(problem))
-                                                        : fail(problem, ErrorKind::full);
+    // Another attempt is in vain if the batch is huge, and earlier ones have left nothing to free.
+    const uint64_t limit = options_.process->limit_bytes;
+    const bool is_hopeless = batch.taken_bytes > limit / 2 &&
+                             large_units_ * usual_bytes < batch.taken_bytes + limit / 64;
+    end.room =
+        is_hopeless ? std::unexpected(Error::too_large(problem)) : fail(problem, ErrorKind::full);
     options_.logger.warn("relabelling refuses new series",
                          {{"err", problem}, {"count", batch.refusals}});
   }
