@@ -73,8 +73,10 @@ bool is_pattern(const std::string& topic) { return topic.starts_with('^'); }
 outgoing::RetryPolicy retries_of(const BackoffArguments& backoff) {
   if (!backoff.enabled)
     return {.backoff_min = 1s, .backoff_max = 30s, .backoff_growth = 2, .trial_max = 0s};
-  return {.backoff_min = backoff.initial_interval,
-          .backoff_max = std::max(backoff.initial_interval, backoff.max_interval),
+  // Without any pause, a full output would keep a core busy.
+  const Duration first = backoff.initial_interval > 0s ? backoff.initial_interval : 100ms;
+  return {.backoff_min = first,
+          .backoff_max = std::max(first, backoff.max_interval),
           .backoff_growth = std::max(backoff.multiplier, 1.0),
           .backoff_jitter = backoff.randomization_factor,
           .trial_max = backoff.max_elapsed_time};
