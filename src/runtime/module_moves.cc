@@ -40,7 +40,7 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
   std::set<std::string> closing;
   for (auto& [index, of_node] : moves) {
     const bool meets_change = order->users_of_changes.contains(index);
-    for (auto& [source, ports, given_up] : of_node) {
+    for (auto& [source, ports, given_up, stays] : of_node) {
       bool stops = std::ranges::any_of(given_up, is_wanted);
       if (given_up == ports) {
         stops |= meets_change || !forecast.is_complete();
@@ -56,7 +56,7 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
     }
   }
   // A removed source counts as renamed if another source wants its port.
-  for (auto& [source, ports, given_up] : removed) {
+  for (auto& [source, ports, given_up, stays] : removed) {
     if (std::ranges::none_of(given_up, is_wanted)) continue;
     closing.merge(ports);
     moving.push_back(source);
@@ -80,14 +80,19 @@ Task<> Module::stop_moving_servers(StructurePointer next, const UpdateOrder* ord
   co_await inner.join();
 }
 
-// Tells whether new values make a listener inside the node give up a port. Another one may want it,
-// so the change needs the order of a load.
+// Tells whether new values move a listener inside the node, or pass the port of a removed one on.
+// Such a change needs the order of a load, or two listeners could wait for each other's ports.
 Task<bool> Module::moves_inner_ports(StructurePointer present, uint32_t index) {
   const Node& node = *present->members[index].node;
   if (!is_module_node(node) || !has_listener(node)) co_return false;
   PortForecast forecast(environment_.options);
   const NodeForecast found = co_await add_to(&forecast, present, index);
-  co_return !found.moves.empty() && contains(find_outdated(*present), index);
+  const auto is_wanted = [&](const std::string& port) { return forecast.is_wanted(port); };
+  const auto needs_order = [&](const NodeForecast::Move& move) {
+    return move.stays || std::ranges::any_of(move.given_up, is_wanted);
+  };
+  co_return std::ranges::any_of(found.moves, needs_order) &&
+      contains(find_outdated(*present), index);
 }
 
 // Returns the nodes whose data may be about to reach another destination.

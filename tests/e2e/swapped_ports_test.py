@@ -56,13 +56,16 @@ class SwappedPorts(Story):
     def test_items_of_a_foreach_by_a_discovery(self):
         self.swap(FOREACH, "discovery", KEEP)
 
-    def test_a_new_item_does_not_evaluate_the_whole_configuration(self):
+    def test_items_that_come_and_go_do_not_evaluate_the_whole_configuration(self):
         ports = self.swap(FOREACH, "discovery") | {"green": free_port()}
         whole_evaluations = lambda: len(re.findall('starting complete graph evaluation.*controller_id=""', self.alloy.log()))
         before = whole_evaluations()
         self.assertGreater(before, 0)
         self.write_list(ports)
         eventually(lambda: is_open(ports["green"]))
+        gone = ports.pop("red")
+        self.write_list(ports)
+        eventually(lambda: not is_open(gone))
         self.assertEqual(whole_evaluations(), before)
 
     def test_instances_of_a_module_by_a_text(self):

@@ -105,7 +105,7 @@ Task<NodeForecast> PortForecast::add(RunningNode node, BlockContext context) {
       found.may_redirect |= changed == nullptr || !running->differs_only_in_amounts(*changed);
     }
     if (stays ? next->second.member.node->failure.get() != nullptr : !outcome) continue;
-    NodeForecast::Move move{each, ports_of_listener(each), ports_of_listener(each)};
+    NodeForecast::Move move{each, ports_of_listener(each), ports_of_listener(each), stays};
     if (stays)
       for (const std::string& port : ports_of_listener(next->second)) move.given_up.erase(port);
     if (!move.given_up.empty()) found.moves.push_back(std::move(move));

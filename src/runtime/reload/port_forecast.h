@@ -17,6 +17,7 @@ struct NodeForecast {
     RunningNode source;
     std::set<std::string> ports;     // The port numbers that the source has now.
     std::set<std::string> given_up;  // The ports that the source releases; never empty.
+    bool stays = false;              // The source isn't removed.
   };
   std::vector<Move> moves;    // These sources give up ports.
   bool may_redirect = false;  // The data that the node takes may reach another destination.
