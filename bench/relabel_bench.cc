@@ -58,7 +58,7 @@ BENCHMARK(apply_rules);
 void find_in_cache(benchmark::State& state) {
   SeriesStore store;
   const auto series = make_series(store, static_cast<int>(state.range(0)));
-  RelabelCache cache(store);
+  RelabelCache cache(store, {});
   cache.reset(typical_rules());
   for (const auto& one : series) cache.find(*one);
   for (auto _ : state) {

@@ -80,7 +80,7 @@ void measure_relabelling(SeriesStore& store, const std::vector<Target>& all) {
   rules[0].regex = RegularExpression::known("team-(.*)-prod");
   rules[0].target_label = "team";
   const auto compiled = std::make_shared<const RelabelRules>(std::move(rules));
-  RelabelCache cache(store);
+  RelabelCache cache(store, {});
   const auto relabel = [&] {
     for (const Target& target : all) {
       for (const Sample& sample : target.samples) (void)cache.find(*sample.series);

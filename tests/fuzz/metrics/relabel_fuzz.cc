@@ -92,7 +92,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
 
   static SeriesStore& store = *new SeriesStore;  // Large; empty again after each input.
   const SeriesRef series = store.intern(labels.labels());
-  RelabelCache cache(store);
+  RelabelCache cache(store, {});
   cache.reset(rules, {}, RelabelCache::Unlabelled::kept);
   for (int i = 0; i < 2; ++i) {
     const Series* result = cache.find(*series);
