@@ -132,7 +132,7 @@ void relabel(benchmark::State& state) {
   rules[0].source_labels = {"namespace"};
   rules[0].regex = RegularExpression::known("team-(.*)-prod");
   rules[0].target_label = "team";
-  RelabelCache cache(scraped.store);
+  RelabelCache cache(scraped.store, {});
   cache.reset(std::make_shared<const RelabelRules>(std::move(rules)));
   for (auto _ : state) {
     for (const auto& samples : scraped.samples) {
