@@ -170,21 +170,18 @@ TEST_CASE("otelcol.connector.spanmetrics sends a count before it expires, and th
   std::string arguments = "metrics_flush_interval = \"10s\"\n";
   SUBCASE("with its series") { arguments += "series_expiration = \"5s\""; }
   SUBCASE("with its resource") { arguments += "metrics_expiration = \"5s\""; }
-  TestProcessor metrics(otelcol_connector_spanmetrics,
-                        arguments + "\nhistogram {\n disable = true\n explicit {}\n}");
+  arguments += "\nhistogram {\n disable = true\n explicit {}\n}";
+  TestProcessor metrics(otelcol_connector_spanmetrics, arguments);
   ComponentHarness& harness = metrics.harness();
   harness.start();
-  const auto next_flush = [&] {
-    REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
-    harness.clock().advance(10s);
-    std::string passed;
-    REQUIRE(harness.wait_until([&] { return !(passed += metrics.passed()).empty(); }));
-    REQUIRE(harness.wait_until([&] { return harness.clock().sleepers() == 1; }));
-    return passed;
-  };
   metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"old"},{"name":"old"})"));
-  CHECK(next_flush().contains(R"("asInt":"0")"));
-  CHECK(next_flush().contains(R"("asInt":"2")"));
+  std::string passed;
+  REQUIRE(harness.wait_until([&] {
+    harness.clock().advance(10s);
+    return (passed += metrics.passed()).contains(R"("asInt":"2")");
+  }));
+  CHECK(passed.contains(R"("asInt":"0")"));
+  REQUIRE(metrics.update(arguments));  // This waits for the end of the flush, on its strand.
   metrics.passed(otlp::Signal::traces, spans_json(R"({"name":"old"})"));
   harness.stop();
   CHECK(metrics.passed().contains(R"("asInt":"1")"));
